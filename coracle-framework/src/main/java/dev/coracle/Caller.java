@@ -15,6 +15,18 @@ public interface Caller extends AutoCloseable {
     CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout);
 
     /**
+     * Sends a request that only a member of the given cluster accepts; any other node refuses it without reading it. The
+     * default implementation ignores the id.
+     *
+     * @param clusterId the id of the cluster, or 0 for any cluster
+     * @return the answer, or a {@link dev.coracle.transport.grpc.CallException}
+     * @throws IllegalArgumentException if the address is invalid
+     */
+    default CompletableFuture<byte[]> call(long clusterId, String address, int kind, byte[] request, Duration timeout) {
+        return call(address, kind, request, timeout);
+    }
+
+    /**
      * Calls raftify's service at a node. Only where clusters of raft-rs's dialect can be run: the machine's own network.
      *
      * @throws IllegalArgumentException if the address is none

@@ -4,13 +4,14 @@ import dev.coracle.ByteReader.MalformedException;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.RawNode;
 import io.grpc.ChannelCredentials;
-import io.grpc.InsecureChannelCredentials;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -21,8 +22,64 @@ public final class ClusterClient implements AutoCloseable {
     private static final Duration LONGEST_SNAPSHOT = Duration.ofHours(1);
     private static final Duration LONGEST_PIECE = Duration.ofMinutes(1);
 
-    private static final Duration CHANGE = Duration.ofSeconds(10);
     private static final long MOST_PENDING_BYTES = 1 << 20;
+
+    /** Collects the settings of a client. Only the addresses have no default. */
+    public static final class Builder {
+        private final List<String> addresses = new ArrayList<>();
+        private @Nullable ChannelCredentials credentials;
+        private Duration requestTimeout = Duration.ofSeconds(10);
+
+        private Builder() {}
+
+        /**
+         * Where members listen, each {@code host:port}. One that answers is enough, and names the others.
+         *
+         * @throws IllegalArgumentException if an address is invalid
+         */
+        public Builder addresses(String... values) {
+            return addresses(List.of(values));
+        }
+
+        /** The same from a list. */
+        public Builder addresses(List<String> values) {
+            values.forEach(value -> HostAndPort.require("address", value, 1));
+            addresses.addAll(values);
+            return this;
+        }
+
+        /** Encrypts the connections, as the members' {@link RaftBuilder#tls} requires. */
+        public Builder tls(ChannelCredentials value) {
+            credentials = Objects.requireNonNull(value, "tls");
+            return this;
+        }
+
+        /** How long a request may take, apart from taking and sending a snapshot. Greater than 0, default 10 s. */
+        public Builder requestTimeout(Duration value) {
+            if (value.compareTo(Duration.ZERO) <= 0) {
+                throw new IllegalArgumentException("requestTimeout: " + value + " must be greater than 0");
+            }
+            requestTimeout = value;
+            return this;
+        }
+
+        /**
+         * Opens the client. No member is asked before the first request.
+         *
+         * @throws IllegalArgumentException if there is no address
+         */
+        public ClusterClient open() {
+            return open(World.real());
+        }
+
+        /** Opens the client in another world, a simulated one for example. */
+        public ClusterClient open(World world) {
+            if (addresses.isEmpty()) {
+                throw new IllegalArgumentException("addresses: there must be at least one");
+            }
+            return new ClusterClient(this, world);
+        }
+    }
 
     private final List<String> addresses;
     private final Caller client;
@@ -31,14 +88,12 @@ public final class ClusterClient implements AutoCloseable {
     /** There are no commands of an application, only tasks for the leader. */
     private final Requests<@Nullable Void, @Nullable Void> requests;
 
-    private ClusterClient(List<String> addresses, ChannelCredentials credentials) {
-        if (addresses.isEmpty()) {
-            throw new IllegalArgumentException("addresses: there must be at least one");
-        }
-        addresses.forEach(address -> HostAndPort.require("address", address, 1));
-        this.addresses = List.copyOf(addresses);
-        World world = World.real();
-        client = world.networks().caller(credentials);
+    private final World.Threads threads;
+
+    private ClusterClient(Builder builder, World world) {
+        addresses = List.copyOf(builder.addresses);
+        threads = world.threads();
+        client = world.networks().caller(builder.credentials);
         route = new ClientRoute(
                 this.addresses, world.clock(), client, world.threads().worker("coracle-operator"));
         Requests.Terms<@Nullable Void, @Nullable Void> terms = new Requests.Terms<>(
@@ -48,10 +103,15 @@ public final class ClusterClient implements AutoCloseable {
                 world.random()::nextLong,
                 0,
                 MOST_PENDING_BYTES,
-                CHANGE,
+                builder.requestTimeout,
                 setting -> setting);
         requests = new Requests<>(
                 terms, new ClientSide(route, new Answers(world.threads().dependents()), world.threads()));
+    }
+
+    /** Begins to configure a client. */
+    public static Builder builder() {
+        return new Builder();
     }
 
     /**
@@ -61,12 +121,12 @@ public final class ClusterClient implements AutoCloseable {
      * @throws IllegalArgumentException if one is no address, or none is given
      */
     public static ClusterClient open(List<String> addresses) {
-        return new ClusterClient(addresses, InsecureChannelCredentials.create());
+        return builder().addresses(addresses).open();
     }
 
     /** The same with TLS. */
     public static ClusterClient open(List<String> addresses, ChannelCredentials credentials) {
-        return new ClusterClient(addresses, credentials);
+        return builder().addresses(addresses).tls(credentials).open();
     }
 
     /**
@@ -169,6 +229,7 @@ public final class ClusterClient implements AutoCloseable {
                 new ByteWriter().int64(session).int64(timeout.toNanos()).toByteArray();
         CompletableFuture<byte[]> answer = client.call(address, CallKind.BACKUP, request, timeout);
         try {
+            threads.await(answer);
             return answer.get();
         } catch (ExecutionException e) {
             Throwable cause = e.getCause();
