@@ -27,6 +27,7 @@ public final class CallException extends Exception {
 
     private final Kind kind;
     private final boolean mayHaveArrived;
+    private final boolean otherCluster;
 
     /**
      * One that a network tells its caller.
@@ -34,9 +35,19 @@ public final class CallException extends Exception {
      * @param mayHaveArrived whether the node may have got the request
      */
     public CallException(Kind kind, boolean mayHaveArrived, String text) {
+        this(kind, mayHaveArrived, false, text);
+    }
+
+    private CallException(Kind kind, boolean mayHaveArrived, boolean otherCluster, String text) {
         super(text);
         this.kind = kind;
         this.mayHaveArrived = mayHaveArrived;
+        this.otherCluster = otherCluster;
+    }
+
+    /** The refusal by a node that belongs to another cluster than the request names. */
+    public static CallException otherCluster(String text) {
+        return new CallException(Kind.REFUSED, false, true, text);
     }
 
     /**
@@ -48,6 +59,11 @@ public final class CallException extends Exception {
     static CallException of(Status status, boolean refused, boolean sent, String address) {
         String text = address + ": " + text(status);
         if (refused) {
+            // All versions refuse with this code and these words, which makes them part of the protocol.
+            if (status.getCode() == Status.Code.FAILED_PRECONDITION
+                    && text(status).startsWith("cluster: it is ")) {
+                return otherCluster(text);
+            }
             boolean overloaded = status.getCode() == Status.Code.RESOURCE_EXHAUSTED;
             return new CallException(overloaded ? Kind.OVERLOADED : Kind.REFUSED, false, text);
         }
@@ -101,6 +117,14 @@ public final class CallException extends Exception {
     /** Why there is no answer. */
     public Kind kind() {
         return kind;
+    }
+
+    /**
+     * Tells whether the request was refused because another cluster listens at the address. The kind is then
+     * {@link Kind#REFUSED}, and the request was certainly not done.
+     */
+    public boolean isOtherCluster() {
+        return otherCluster;
     }
 
     /**

@@ -79,6 +79,16 @@ public final class GrpcClient implements AutoCloseable {
      * @throws IllegalArgumentException if the address is none, or the kind is negative
      */
     public CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout) {
+        return call(clusterId, address, kind, request, timeout);
+    }
+
+    /**
+     * Like {@link #call(String, int, byte[], Duration)}, for the given cluster. A node of another cluster refuses the
+     * request: see {@link CallException#isOtherCluster}.
+     *
+     * @param clusterId the cluster for which the request is meant, or 0 for any
+     */
+    public CompletableFuture<byte[]> call(long clusterId, String address, int kind, byte[] request, Duration timeout) {
         if (kind < 0) {
             throw new IllegalArgumentException("kind " + kind + " must not be negative");
         }
