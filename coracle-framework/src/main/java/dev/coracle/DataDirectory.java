@@ -149,6 +149,12 @@ final class DataDirectory implements AutoCloseable {
         return file;
     }
 
+    /** Tells whether this member's cluster began by restore or recover, whenever the member joined it. Does not block. */
+    boolean isRestored() {
+        ClusterFile current = file;
+        return current != null && ClusterIds.isRestored(current.clusterId());
+    }
+
     /** How what the directory is changes. */
     interface Change {
         ClusterFile of(ClusterFile file);

@@ -188,7 +188,7 @@ final class DirectorySetup {
         long id = settings.id == 0 ? 1 : settings.id;
         // Its real address, if the system is to pick the port, is written with the log's first entry.
         Member only = Member.voter(id, settings.raftAddress);
-        long clusterId = dialect == Dialect.NATIVE ? random() : clusterIdOf(List.of());
+        long clusterId = dialect == Dialect.NATIVE ? ClusterIds.founded(random()) : clusterIdOf(List.of());
         return file(dialect, clusterId, id, incarnation, List.of(only), addresses(List.of(only)));
     }
 

@@ -324,8 +324,7 @@ public final class StoppedMember implements AutoCloseable {
     }
 
     private static long newClusterId(World world) {
-        long id = world.random().nextLong();
-        return id == 0 ? 1 : id;
+        return ClusterIds.restored(world.random().nextLong());
     }
 
     /** One after the other, as no joint configuration could be left without the others. */
