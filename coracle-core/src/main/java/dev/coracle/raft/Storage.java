@@ -40,7 +40,13 @@ public interface Storage {
         }
     }
 
-    /** The hard state and the configuration of the newest snapshot. */
+    /**
+     * The hard state and the configuration of the newest snapshot.
+     *
+     * <p>At most one configuration change may follow the commit index in the log; otherwise two leaders can be elected. Unless
+     * entries and hard state are stored atomically, raise the commit index at each start to the last but one change in the
+     * log, which the last one proves to be committed.
+     */
     InitialState initialState();
 
     /**

@@ -96,7 +96,7 @@ final class Loop extends NodeAgent {
             SpscAtomicArrayQueue<ApplyWork> done,
             Runnable wakeApplier,
             SpscAtomicArrayQueue<SnapshotWork> snapshotWork,
-            SpscAtomicArrayQueue<SnapshotWork.Written> snapshotsWritten,
+            SpscAtomicArrayQueue<SnapshotWork.Result> snapshotsWritten,
             Runnable wakeSnapshotWriter,
             SpscAtomicArrayQueue<FetchWork> fetched) {}
 
@@ -135,7 +135,7 @@ final class Loop extends NodeAgent {
         this.notes = config.heartbeatNotes;
 
         this.channels = channels;
-        this.writes = new OutstandingWrites(config, hardState, channels, ticks);
+        this.writes = new OutstandingWrites(config, hardState, log.storedCommit(), channels, ticks);
         this.committed = new CommittedEntries(writes);
         this.applier = new ApplierQueue(channels);
         this.snapshots = new SnapshotCycle(config, recovered);
@@ -297,7 +297,11 @@ final class Loop extends NodeAgent {
         if (pinned == null) {
             throw Check.fail("the applier pinned nothing");
         }
-        Check.that(channels.snapshotWork.offer(new SnapshotWork.Write(pinned)), "the snapshot writer's queue is full");
+        handToSnapshotWriter(new SnapshotWork.Write(pinned));
+    }
+
+    private void handToSnapshotWriter(SnapshotWork work) {
+        Check.that(channels.snapshotWork.offer(work), "the snapshot writer's queue is full");
         channels.wakeSnapshotWriter.run();
     }
 
@@ -306,25 +310,39 @@ final class Loop extends NodeAgent {
         if (!writes.hasRoom()) {
             return 0;
         }
-        SnapshotWork.Written written = channels.snapshotsWritten.poll();
-        if (written == null) {
+        SnapshotWork.Result result = channels.snapshotsWritten.poll();
+        if (result == null) {
             return 0;
         }
-        SnapshotMetadata snapshot = written.snapshot();
-        if (written.failure() != null) {
-            endSnapshot("it could not be written: " + written.failure(), snapshot);
-        } else if (snapshot.index() <= snapshots.newest().index()) {
-            // A leader's snapshot came in meanwhile, and the log begins behind it.
-            endSnapshot(null, snapshots.newest());
+        SnapshotMetadata snapshot = result.snapshot();
+        if (snapshot.index() < snapshots.newest().index()) {
+            // A leader's snapshot came in meanwhile. It answers the requests once it is recorded.
+            snapshots.cancel();
+        } else if (result instanceof SnapshotWork.Written written) {
+            onSnapshotWritten(written);
+        } else if (result instanceof SnapshotWork.Verified verified && verified.readable()) {
+            endSnapshot(null, snapshot);
         } else {
-            snapshots.advanceTo(snapshot, written.bytes());
-            writes.add(snapshot);
+            snapshots.checkFailed();
         }
         return 1;
     }
 
+    private void onSnapshotWritten(SnapshotWork.Written written) {
+        SnapshotMetadata snapshot = written.snapshot();
+        if (written.failure() != null) {
+            endSnapshot("it could not be written: " + written.failure(), snapshot);
+        } else if (snapshot.index() == snapshots.newest().index()) {
+            // It replaces an unreadable file, whose record is in the log already.
+            endSnapshot(null, snapshot);
+        } else {
+            snapshots.advanceTo(snapshot, written.bytes());
+            writes.add(snapshot);
+        }
+    }
+
     private void endSnapshot(@Nullable String failure, SnapshotMetadata snapshot) {
-        for (Request.TakeSnapshot request : snapshots.finish()) {
+        for (Request.TakeSnapshot request : snapshots.finish(snapshot.index())) {
             if (failure == null) {
                 request.done(snapshot);
             } else {
@@ -337,8 +355,7 @@ final class Loop extends NodeAgent {
     /** Asks for old snapshots to be deleted; if the writer has too much to do, the next time will do as well. */
     private void purge(SnapshotMetadata newest) {
         if (channels.snapshotWork.size() < channels.snapshotWork.capacity() - 1) {
-            channels.snapshotWork.offer(new SnapshotWork.Purge(newest.id()));
-            channels.wakeSnapshotWriter.run();
+            handToSnapshotWriter(new SnapshotWork.Purge(newest.id()));
         }
     }
 
@@ -392,6 +409,9 @@ final class Loop extends NodeAgent {
             if (report instanceof Message.SnapshotStatus status) {
                 raw.reportSnapshot(status.from(), status.reject());
                 observer.onSnapshotSent(status.from(), status.reject());
+                if (status.reject()) {
+                    snapshots.suspect(turnNanos);
+                }
             } else {
                 raw.reportUnreachable(report.from());
             }
@@ -485,7 +505,7 @@ final class Loop extends NodeAgent {
         } else if (request instanceof Request.Read read) {
             applier.add(new ApplyWork.Reads(List.of(read)));
         } else if (request instanceof Request.TakeSnapshot takeSnapshot) {
-            snapshots.await(takeSnapshot);
+            snapshots.await(takeSnapshot, raw.committed());
         } else if (request instanceof Request.AskStatus askStatus) {
             askStatus.done(status());
             open.forget(request);
@@ -708,19 +728,23 @@ final class Loop extends NodeAgent {
     }
 
     private void beginSnapshot(long nowNanos) {
-        if (!snapshots.isDue(nowNanos)) {
-            return;
-        }
-        if (applier.lastIndex() < snapshots.newest().index()) {
+        long index = applier.lastIndex();
+        boolean requested = snapshots.isRequested(index);
+        boolean due = snapshots.isDue(nowNanos) || requested;
+        SnapshotMetadata newest = snapshots.newest();
+        if (index < newest.index()) {
             // A leader's is on its way into the log.
             return;
         }
-        if (applier.lastIndex() == snapshots.newest().index()) {
-            endSnapshot(applier.lastIndex() == 0 ? "there is nothing in the log yet" : null, snapshots.newest());
-            return;
+        if (due && (index > newest.index() || snapshots.isUnreadable())) {
+            snapshots.begin();
+            applier.add(new ApplyWork.Pin());
+        } else if (newest.index() > 0 && (requested || snapshots.isCheckDue(nowNanos))) {
+            snapshots.beginCheck();
+            handToSnapshotWriter(new SnapshotWork.Verify(newest));
+        } else if (due) {
+            endSnapshot(index == 0 ? "there is nothing in the log yet" : null, newest);
         }
-        snapshots.begin();
-        applier.add(new ApplyWork.Pin());
     }
 
     // ---- messages that leave

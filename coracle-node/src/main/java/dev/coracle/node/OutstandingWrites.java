@@ -43,9 +43,12 @@ final class OutstandingWrites {
     /** When the disk last showed that it works: a write came back, or there was none to come back. */
     private long movedAtTick;
 
-    OutstandingWrites(NodeConfig config, HardState recovered, Loop.Channels channels, Ticks ticks) {
+    OutstandingWrites(NodeConfig config, HardState recovered, long storedCommit, Loop.Channels channels, Ticks ticks) {
         this.state = recovered;
-        this.durableCommit = recovered.commit();
+        this.durableCommit = storedCommit;
+        // A commit index that recovery has raised must reach the disk before a snapshot or a configuration relies on
+        // it.
+        this.postponed = recovered.commit() > storedCommit ? recovered : null;
         this.writes = channels.writes();
         this.written = channels.written();
         this.wakeStorage = channels.wakeStorage();

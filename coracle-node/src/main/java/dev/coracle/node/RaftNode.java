@@ -5,7 +5,6 @@ import dev.coracle.raft.ConfChange;
 import dev.coracle.raft.ConfChangeCodec;
 import dev.coracle.raft.ConfChangeV2;
 import dev.coracle.raft.ConfState;
-import dev.coracle.raft.HardState;
 import dev.coracle.raft.RaftConfig;
 import dev.coracle.raft.RandomSource;
 import dev.coracle.raft.RawNode;
@@ -72,7 +71,7 @@ public final class RaftNode implements AutoCloseable {
         var fetches = new SpscAtomicArrayQueue<FetchWork>(StoredLog.FETCH_CAPACITY);
         var fetched = new SpscAtomicArrayQueue<FetchWork>(StoredLog.FETCH_CAPACITY);
         entryReader = new EntryReader(config, log, fetches, fetched, lifecycle, this::wakeLoop);
-        StoredLog stored = recover(config, log, fetches, entryReader::wake);
+        StoredLog stored = Recovery.recover(config, log, fetches, entryReader::wake, lifecycle);
         RawNode raw = new RawNode(coreConfig(config, stored, random, codec));
         if (!config.bootstrap.isEmpty() && stored.lastIndex() == 0) {
             raw.bootstrap(config.bootstrap);
@@ -83,7 +82,7 @@ public final class RaftNode implements AutoCloseable {
         var work = new SpscAtomicArrayQueue<ApplyWork>(ApplierQueue.CAPACITY);
         var done = new SpscAtomicArrayQueue<ApplyWork>(ApplierQueue.CAPACITY);
         var snapshotWork = new SpscAtomicArrayQueue<SnapshotWork>(8);
-        var snapshotsWritten = new SpscAtomicArrayQueue<SnapshotWork.Written>(4);
+        var snapshotsWritten = new SpscAtomicArrayQueue<SnapshotWork.Result>(4);
         AtomicLong releasable = new AtomicLong();
         storageWriter = new StorageWriter(config, log, writes, written, releasable, lifecycle, this::helpLoop);
         applier = new Applier(config, stateMachine, snapshots, work, done, lifecycle, this::helpLoop);
@@ -140,45 +139,6 @@ public final class RaftNode implements AutoCloseable {
                 .logger(config.logger)
                 .observer(new CoreEvents(config.observer))
                 .build();
-    }
-
-    /** What the log holds, mended where a crash between two records of one write can have left a gap. */
-    private static StoredLog recover(
-            NodeConfig config, LogStore log, SpscAtomicArrayQueue<FetchWork> fetches, Runnable wakeReader) {
-        LogStore.Recovered found = log.recover(config.group);
-        HardState hardState = found.hardState();
-        if (found.snapshot().index() == 0 && !config.initialConfiguration.equals(ConfState.EMPTY)) {
-            found = new LogStore.Recovered(
-                    hardState,
-                    new SnapshotMetadata(0, 0, config.initialConfiguration),
-                    found.terms(),
-                    found.lastIndex());
-        }
-        if (hardState.isEmpty() && config.firstLeader != RawNode.NONE) {
-            // It leads in the first term without having asked: the vote is its, and nobody else's.
-            hardState = new HardState(1, config.firstLeader, 0);
-        }
-        if (hardState.isEmpty() && found.snapshot().index() == 0) {
-            // Nothing was ever synced, since the first write ends with a term; whatever is there was promised to
-            // nobody.
-            found = new LogStore.Recovered(
-                    hardState, found.snapshot(), List.of(found.terms().get(0)), 0);
-        }
-        long lastTerm = found.terms().get(found.terms().size() - 1).term();
-        long term = hardState.term();
-        long vote = hardState.vote();
-        if (lastTerm > term) {
-            // The entries arrived, the term after them did not. No vote of that term can have left this node.
-            term = lastTerm;
-            vote = RawNode.NONE;
-        }
-        Check.that(
-                hardState.commit() <= found.lastIndex(),
-                "the log ends at %d, and up to %d was committed",
-                found.lastIndex(),
-                hardState.commit());
-        HardState mended = new HardState(term, vote, hardState.commit());
-        return new StoredLog(config, log, found, mended, fetches, wakeReader);
     }
 
     /**
@@ -350,7 +310,11 @@ public final class RaftNode implements AutoCloseable {
         submit(new Request.StepDown(term, deadlineNanos, reply));
     }
 
-    /** Takes a snapshot, or waits for the one that is under way. Done when it is durable and recorded in the log. */
+    /**
+     * Takes a snapshot that covers this node's commit index at the call, and so all that it has applied. Done when that
+     * snapshot is durable and recorded in the log. If nothing was applied since the newest one, that one is verified, and
+     * written again only if it cannot be read.
+     */
     public void snapshot(long deadlineNanos, Reply<SnapshotMetadata> reply) {
         submit(new Request.TakeSnapshot(deadlineNanos, reply));
     }

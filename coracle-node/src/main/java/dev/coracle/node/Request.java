@@ -277,6 +277,9 @@ abstract class Request<T extends @Nullable Object> {
 
     /** Takes a snapshot. */
     static final class TakeSnapshot extends Request<SnapshotMetadata> {
+        /** The index that the snapshot must cover: the commit index when the loop took the request. */
+        long leastIndex;
+
         TakeSnapshot(long deadlineNanos, Reply<? super SnapshotMetadata> reply) {
             super(deadlineNanos, 0, reply);
         }

@@ -6,7 +6,8 @@ import java.util.List;
 
 /**
  * When the next snapshot is due, and who waits for it. One is under way at a time: pinned by the applier, written by the
- * snapshot writer, recorded in the log by the storage writer.
+ * snapshot writer, recorded in the log by the storage writer. The check that the newest snapshot can still be read takes the
+ * place of a snapshot under way.
  */
 final class SnapshotCycle {
     /** What a snapshot may have and still cost so little that the number of entries alone decides about the next one. */
@@ -16,6 +17,9 @@ final class SnapshotCycle {
     private final long everyBytes;
     private final long everyNanos;
     private final int growthPercent;
+    private final long checkPauseNanos;
+
+    /** Ascending by least index. Invariant: a request succeeds only with a recorded snapshot that covers that index. */
     private final List<Request.TakeSnapshot> waiting = new ArrayList<>();
 
     private boolean underWay;
@@ -34,11 +38,20 @@ final class SnapshotCycle {
     /** The newest snapshot that the log knows or will know once all writes that are queued are done. */
     private SnapshotMetadata newest;
 
+    /** Whether the newest snapshot could not be read, so that it is written again even if nothing was applied since. */
+    private boolean unreadable;
+
+    /** Whether a transfer has failed since the last snapshot or check, and when the check for it is due. */
+    private boolean suspected;
+
+    private long checkAtNanos;
+
     SnapshotCycle(NodeConfig config, SnapshotMetadata recovered) {
         everyEntries = config.snapshotEntries;
         everyBytes = config.snapshotBytes;
         everyNanos = config.snapshotIntervalNanos;
         growthPercent = config.snapshotGrowthPercent;
+        checkPauseNanos = config.electionTicks * config.tickNanos;
         newest = recovered;
     }
 
@@ -56,16 +69,48 @@ final class SnapshotCycle {
         bytesSince += sizeBytes;
     }
 
-    /** Tells whether a snapshot is to be begun. */
+    /** Tells whether a snapshot is to be begun without a request. */
     boolean isDue(long nowNanos) {
         if (!timed) {
             timed = true;
             sinceNanos = nowNanos;
         }
-        boolean wanted = demanded || !waiting.isEmpty();
+        boolean wanted = demanded || unreadable;
         boolean late = everyNanos > 0 && entriesSince > 0 && nowNanos - sinceNanos >= everyNanos;
         boolean much = hasGrown() && (entriesSince >= everyEntries || bytesSince >= everyBytes);
         return !underWay && (wanted || late || much);
+    }
+
+    /** Tells whether a request waits that a snapshot at {@code index} would answer. */
+    boolean isRequested(long index) {
+        return !underWay && !waiting.isEmpty() && waiting.get(0).leastIndex <= index;
+    }
+
+    /** Notes a failed transfer. Most failures are the receiver's, so those of one election timeout share a check. */
+    void suspect(long nowNanos) {
+        if (!suspected && !underWay) {
+            suspected = true;
+            checkAtNanos = nowNanos + checkPauseNanos;
+        }
+    }
+
+    boolean isCheckDue(long nowNanos) {
+        return suspected && !underWay && nowNanos - checkAtNanos >= 0;
+    }
+
+    void beginCheck() {
+        underWay = true;
+        suspected = false;
+    }
+
+    /** Ends a check that failed. The requests wait for the replacement. */
+    void checkFailed() {
+        underWay = false;
+        unreadable = true;
+    }
+
+    boolean isUnreadable() {
+        return unreadable;
     }
 
     /** Tells whether the log has grown by enough of what the next snapshot will take. */
@@ -81,6 +126,8 @@ final class SnapshotCycle {
     void begin() {
         underWay = true;
         demanded = false;
+        suspected = false;
+        unreadable = false;
         startCounting();
     }
 
@@ -94,6 +141,7 @@ final class SnapshotCycle {
     void receive(SnapshotMetadata snapshot) {
         newest = snapshot;
         writtenBytes = 0;
+        unreadable = false;
         startCounting();
     }
 
@@ -103,17 +151,24 @@ final class SnapshotCycle {
         timed = false;
     }
 
-    /** Ends the one under way; returns who waited for it. */
-    List<Request.TakeSnapshot> finish() {
+    /** Ends the one under way without a result. The requests wait for the next one. */
+    void cancel() {
         underWay = false;
         demanded = false;
-        List<Request.TakeSnapshot> waited = List.copyOf(waiting);
-        waiting.clear();
-        return waited;
     }
 
-    /** Lets a request wait for the snapshot under way, or for the one that it makes due. */
-    void await(Request.TakeSnapshot request) {
+    /** Ends the one under way, and returns the requests that it covers. Later ones wait for the next snapshot. */
+    List<Request.TakeSnapshot> finish(long index) {
+        cancel();
+        List<Request.TakeSnapshot> covered =
+                waiting.stream().filter(request -> request.leastIndex <= index).toList();
+        waiting.subList(0, covered.size()).clear();
+        return covered;
+    }
+
+    /** Lets a request wait for a snapshot that covers the commit index. */
+    void await(Request.TakeSnapshot request, long commit) {
+        request.leastIndex = commit;
         waiting.removeIf(other -> !other.isOpen());
         waiting.add(request);
     }

@@ -1,6 +1,7 @@
 package dev.coracle.node;
 
 import dev.coracle.raft.Check;
+import dev.coracle.raft.SnapshotMetadata;
 import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -8,7 +9,7 @@ import org.jctools.queues.atomic.SpscAtomicArrayQueue;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Writes pinned states to the snapshot store, which may take long, and purges old snapshots. */
+/** Writes pinned states to the snapshot store, which may take long, verifies snapshots, and purges old ones. */
 final class SnapshotWriter extends NodeAgent {
     private static final Logger LOGGER = LoggerFactory.getLogger(RaftNode.class);
 
@@ -18,14 +19,14 @@ final class SnapshotWriter extends NodeAgent {
     private final StorageObserver observer;
     private final Clock clock;
     private final SpscAtomicArrayQueue<SnapshotWork> work;
-    private final SpscAtomicArrayQueue<SnapshotWork.Written> finished;
+    private final SpscAtomicArrayQueue<SnapshotWork.Result> finished;
     private final Runnable wakeLoop;
 
     SnapshotWriter(
             NodeConfig config,
             SnapshotStore store,
             SpscAtomicArrayQueue<SnapshotWork> work,
-            SpscAtomicArrayQueue<SnapshotWork.Written> finished,
+            SpscAtomicArrayQueue<SnapshotWork.Result> finished,
             Lifecycle lifecycle,
             Runnable wakeLoop) {
         super("snapshot", lifecycle);
@@ -48,16 +49,32 @@ final class SnapshotWriter extends NodeAgent {
         if (next instanceof SnapshotWork.Write write) {
             PinnedState pinned = write.pinned();
             if (pinned.claim()) {
-                SnapshotWork.Written written = write(pinned);
-                Check.that(finished.offer(written), "two snapshots were under way");
-                wakeLoop.run();
+                report(write(pinned));
             }
+        } else if (next instanceof SnapshotWork.Verify verify) {
+            report(new SnapshotWork.Verified(verify.snapshot(), isReadable(verify.snapshot())));
         } else if (next instanceof SnapshotWork.Purge purge) {
             long begin = clock.nanoTime();
             store.purge(group, purge.newest(), kept);
             observer.onSnapshotsPurged(clock.nanoTime() - begin);
         }
         return 1;
+    }
+
+    private void report(SnapshotWork.Result result) {
+        Check.that(finished.offer(result), "two snapshots were under way");
+        wakeLoop.run();
+    }
+
+    private boolean isReadable(SnapshotMetadata snapshot) {
+        try (SnapshotStore.Source source = store.open(group, snapshot.id())) {
+            source.data().transferTo(OutputStream.nullOutputStream());
+            return true;
+        } catch (StorageException | IOException e) {
+            LOGGER.warn(
+                    "the snapshot at {} cannot be read, so a new one is taken: {}", snapshot.index(), e.getMessage());
+            return false;
+        }
     }
 
     /**

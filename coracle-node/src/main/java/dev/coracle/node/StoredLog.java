@@ -46,6 +46,7 @@ final class StoredLog implements Storage {
     private final Runnable wakeReader;
 
     private final HardState recoveredState;
+    private final long storedCommit;
     private SnapshotMetadata snapshot;
     private TermIndex terms;
 
@@ -72,6 +73,7 @@ final class StoredLog implements Storage {
         this.fetches = fetches;
         this.wakeReader = wakeReader;
         this.recoveredState = hardState;
+        this.storedCommit = recovered.hardState().commit();
         this.snapshot = recovered.snapshot();
         this.terms = TermIndex.of(recovered.terms(), recovered.lastIndex());
         this.tail = behind(terms.lastIndex());
@@ -88,6 +90,11 @@ final class StoredLog implements Storage {
 
     HardState recoveredState() {
         return recoveredState;
+    }
+
+    /** The commit index that the disk had at the start; {@link Recovery} may have raised that of the recovered state. */
+    long storedCommit() {
+        return storedCommit;
     }
 
     SnapshotMetadata snapshotMetadata() {

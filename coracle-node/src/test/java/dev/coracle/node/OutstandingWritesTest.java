@@ -17,7 +17,7 @@ class OutstandingWritesTest {
     private final SpscAtomicArrayQueue<WriteWork> handed = new SpscAtomicArrayQueue<>(8);
     private final NodeConfig config = NodeConfig.builder().id(1).build();
     private final OutstandingWrites writes =
-            new OutstandingWrites(config, new HardState(1, 1, 0), channels(), new Ticks(config));
+            new OutstandingWrites(config, new HardState(1, 1, 0), 0, channels(), new Ticks(config));
 
     private Loop.Channels channels() {
         Runnable wake = () -> {};

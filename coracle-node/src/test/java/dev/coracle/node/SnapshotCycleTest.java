@@ -29,7 +29,7 @@ class SnapshotCycleTest {
             if (cycle.isDue(0)) {
                 cycle.begin();
                 cycle.advanceTo(new SnapshotMetadata(index, 1, ConfState.EMPTY), state);
-                assertThat(cycle.finish()).isEmpty();
+                assertThat(cycle.finish(index)).isEmpty();
                 written += state;
             }
         }
