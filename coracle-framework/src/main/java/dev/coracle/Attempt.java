@@ -9,13 +9,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One task on its way to the leader, whoever that is, until its deadline. What is certainly not done is tried again, at
- * once when the leader changes and after a growing pause otherwise. What may be done is told, unless doing it twice is
- * the same as doing it once.
+ * once when the leader changes and after a growing pause otherwise. An unknown outcome is reported to the caller, unless
+ * doing the task twice is the same as doing it once.
  *
  * <p>At any moment one of these holds: the node has it, the network has it, it is parked on its route, or it has
- * ended. Each of them ends in a call of {@link #done}, {@link #failed} or {@link #wake}.
+ * ended. Each of them ends in a call of {@link #done}, {@link #failed} or {@link #wake}. Every failure reaches the caller
+ * through {@link #end}.
  */
-final class Attempt<T extends @Nullable Object> implements Reply<T> {
+final class Attempt<T extends @Nullable Object> implements SessionReply<T> {
     private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final long LONGEST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
 
@@ -36,7 +37,7 @@ final class Attempt<T extends @Nullable Object> implements Reply<T> {
     private long tryDeadlineNanos;
     private @Nullable Failure last;
 
-    /** The last try of which nobody knows whether it did it. */
+    /** The last try with an unknown outcome. Once it is set, only the log can say that the task is not done. */
     private @Nullable Failure doubt;
 
     Attempt(Route route, LeaderTask<T> task, long deadlineNanos, Reply<? super T> outcome) {
@@ -98,15 +99,21 @@ final class Attempt<T extends @Nullable Object> implements Reply<T> {
             read = Wire.read(answer, task);
         } catch (Throwable e) {
             // An error of the codec, too: nobody else would end the request.
-            outcome.failed(
-                    new Failure(Failure.Kind.UNKNOWN, leader, "it was done, and what came of it cannot be read: " + e));
+            end(
+                    new Failure(
+                            Failure.Kind.UNKNOWN,
+                            leader,
+                            "it was done, and what came of it cannot be read: " + ApplicationCode.describe(e)),
+                    false);
             return;
         }
         Failure failure = read.failure();
-        if (failure != null) {
-            failed(failure);
-        } else {
+        if (failure == null) {
             done(read.result());
+        } else if (read.refusedByLog()) {
+            refusedByLog(failure);
+        } else {
+            failed(failure);
         }
     }
 
@@ -116,13 +123,14 @@ final class Attempt<T extends @Nullable Object> implements Reply<T> {
     }
 
     @Override
+    public void refusedByLog(Failure refusal) {
+        end(refusal, true);
+    }
+
+    @Override
     public void failed(Failure failure) {
         if (!mayRepeat(failure)) {
-            if (failure.kind() == Failure.Kind.SESSION_EXPIRED && doubt != null) {
-                outcome.failed(new Failure(Failure.Kind.SESSION_IN_DOUBT, failure.leader(), failure.text()));
-            } else {
-                outcome.failed(failure.kind() == Failure.Kind.STOPPED ? doubtful(failure) : failure);
-            }
+            end(failure, false);
             return;
         }
         if (failure.certainty() == Failure.Certainty.UNKNOWN) {
@@ -172,25 +180,34 @@ final class Attempt<T extends @Nullable Object> implements Reply<T> {
     void stop(Failure failure) {
         if (parked.compareAndSet(true, false)) {
             route.unpark(this);
-            outcome.failed(doubtful(failure));
+            end(failure, false);
         }
     }
 
-    /** A failure, or the doubt that an earlier try has left. */
-    private Failure doubtful(Failure failure) {
-        Failure earlier = doubt;
-        return earlier == null || failure.certainty() == Failure.Certainty.UNKNOWN ? failure : earlier;
+    private void expire() {
+        Failure failure = last;
+        if (failure == null) {
+            failure = new Failure(Failure.Kind.NO_LEADER, RawNode.NONE, "there was no time to begin");
+        } else if (failure.kind() == Failure.Kind.NOT_LEADER) {
+            failure = new Failure(
+                    Failure.Kind.NO_LEADER, failure.leader(), "no leader was found in time: " + failure.text());
+        }
+        end(failure, false);
     }
 
-    private void expire() {
-        Failure failure = last == null ? null : doubtful(last);
-        if (failure == null) {
-            outcome.failed(new Failure(Failure.Kind.NO_LEADER, RawNode.NONE, "there was no time to begin"));
-        } else if (failure.kind() == Failure.Kind.NOT_LEADER) {
-            outcome.failed(new Failure(
-                    Failure.Kind.NO_LEADER, failure.leader(), "no leader was found in time: " + failure.text()));
-        } else {
+    /** Reports the failure of the last try, with a certainty that holds for all tries. */
+    private void end(Failure failure, boolean refusedByLog) {
+        Failure earlier = doubt;
+        boolean refusedQuery = task.isReadOnly() && failure.certainty() == Failure.Certainty.NOT_DONE;
+        if (refusedByLog) {
+            SessionReply.refuse(outcome, failure);
+        } else if (earlier == null || refusedQuery || failure.certainty() == Failure.Certainty.UNKNOWN) {
             outcome.failed(failure);
+        } else if (failure.kind() == Failure.Kind.SESSION_EXPIRED) {
+            outcome.failed(new Failure(Failure.Kind.SESSION_IN_DOUBT, failure.leader(), failure.text()));
+        } else {
+            outcome.failed(new Failure(
+                    earlier.kind(), earlier.leader(), earlier.text() + "; a later try failed: " + failure.text()));
         }
     }
 }

@@ -34,12 +34,17 @@ public final class ClientSession<C, R extends @Nullable Object> implements Propo
         Envelope.@Nullable InSession take(byte[] command);
 
         /** A command has ended: its answer is not waited for any more. */
-        void leave(long sequence);
+        void leave(long sequence, boolean applied);
+
+        /** The number that the next command gets. */
+        long next();
+
+        /** Tells whether an earlier user of the session may have proposed under a number. */
+        boolean mayBeUsed(long sequence);
     }
 
     private final Requests<C, R> requests;
     private final SessionId id;
-    private final boolean resumed;
     private final Place place = new Numbers();
 
     /** The numbers whose answers are waited for. Guarded by itself, like what follows. */
@@ -47,12 +52,18 @@ public final class ClientSession<C, R extends @Nullable Object> implements Propo
 
     private long nextSequence;
 
+    /**
+     * No earlier user of the session has had this number or a higher one applied. The cluster answers only for numbers in the
+     * session's window, so the first result shows where that window ends at the latest.
+     */
+    private long firstUnused;
+
     /** @param resumed whether somebody else may have proposed under the numbers that follow */
     ClientSession(Requests<C, R> requests, SessionId id, long nextSequence, boolean resumed) {
         this.requests = requests;
         this.id = id;
         this.nextSequence = nextSequence;
-        this.resumed = resumed;
+        this.firstUnused = resumed ? Long.MAX_VALUE : nextSequence;
     }
 
     /** The session's name, for {@link Raft#session}. */
@@ -90,7 +101,7 @@ public final class ClientSession<C, R extends @Nullable Object> implements Propo
      */
     @Override
     public CompletableFuture<R> propose(C command, Duration timeout) {
-        return requests.propose(command, timeout, place, !resumed);
+        return requests.propose(command, timeout, place);
     }
 
     /** Closes the session for good, so that its place is free; done when it is. Commands under way may fail. */
@@ -112,9 +123,24 @@ public final class ClientSession<C, R extends @Nullable Object> implements Propo
         }
 
         @Override
-        public void leave(long sequence) {
+        public void leave(long sequence, boolean applied) {
             synchronized (waiting) {
                 waiting.remove(sequence);
+                if (applied) {
+                    firstUnused = Math.min(firstUnused, sequence + Sessions.WINDOW);
+                }
+            }
+        }
+
+        @Override
+        public long next() {
+            return nextSequence();
+        }
+
+        @Override
+        public boolean mayBeUsed(long sequence) {
+            synchronized (waiting) {
+                return sequence < firstUnused;
             }
         }
     }

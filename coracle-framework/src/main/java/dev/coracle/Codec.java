@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Values as bytes. May be called by any number of threads at once. The bytes are kept in logs and snapshots: a later
- * version must read what an earlier one wrote.
+ * version must read what an earlier one wrote. Sessions keep encoded results as replicated state, so for one result a codec must
+ * produce as many bytes on every member, or throw an exception on every member.
  *
  * @param <T> the values
  */

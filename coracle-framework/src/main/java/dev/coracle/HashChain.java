@@ -22,6 +22,7 @@ final class HashChain {
 
     private static final int ENTRY = 1;
     private static final int CONFIGURATION = 2;
+    private static final int UNCERTAIN_ENTRY = 3;
 
     /**
      * The chain at one index.
@@ -86,6 +87,14 @@ final class HashChain {
     /** Adds an entry. The applier's. */
     void add(long newIndex, long term, byte[] data) {
         add(newIndex, term, ENTRY, data);
+    }
+
+    /**
+     * Adds an entry that is applied while {@link Sessions#isExpiryUncertain}. Members whose codecs failed alike keep equal
+     * hashes; a member whose codec failed alone is found to have diverged. The applier's.
+     */
+    void addUncertain(long newIndex, long term, byte[] data) {
+        add(newIndex, term, UNCERTAIN_ENTRY, data);
     }
 
     /** Adds a change of the configuration. The applier's. */

@@ -229,8 +229,8 @@ public final class Inspector<C> {
 
     private String command(byte[] data) {
         try {
-            return formatter.format(codec.decode(data));
-        } catch (IllegalArgumentException e) {
+            return ApplicationCode.call(bytes -> formatter.format(codec.decode(bytes)), data);
+        } catch (ApplicationCode.FailedException e) {
             return undecoded(data);
         }
     }

@@ -28,6 +28,11 @@ interface LeaderTask<T extends @Nullable Object> {
         return false;
     }
 
+    /** Tells whether it changes nothing, so that the outcome of earlier tries does not matter. */
+    default boolean isReadOnly() {
+        return false;
+    }
+
     /** Writes what is to be done. */
     void write(ByteWriter out);
 

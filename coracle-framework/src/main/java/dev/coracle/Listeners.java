@@ -128,9 +128,9 @@ final class Listeners {
     private void each(Consumer<RaftListener> news) {
         for (RaftListener listener : listeners) {
             try {
-                news.accept(listener);
-            } catch (RuntimeException e) {
-                Engine.LOG.error("a listener threw; the member continues", e);
+                ApplicationCode.run(news, listener);
+            } catch (ApplicationCode.FailedException e) {
+                e.log("a listener threw; the member continues");
             }
         }
     }

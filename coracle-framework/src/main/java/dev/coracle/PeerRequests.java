@@ -241,18 +241,15 @@ final class PeerRequests<C, R extends @Nullable Object> implements CallHandler, 
 
     private <T extends @Nullable Object> void perform(Wire.Head head, LeaderTask<T> task, Responder responder) {
         long deadlineNanos = engine.nanoTime() + Math.min(head.leftNanos(), MOST_NANOS);
-        Reply<T> reply = new Reply<>() {
+        Reply<T> reply = new SessionReply<>() {
             @Override
             public void done(T result) {
-                byte[] answer;
-                try {
-                    answer = Wire.result(task, result);
-                } catch (RuntimeException e) {
-                    Engine.LOG.error("a result cannot be encoded; what it came from is done all the same", e);
-                    responder.unknown("it was done, and its result cannot be encoded: " + e);
-                    return;
-                }
-                responder.answer(answer);
+                responder.answer(Wire.result(task, result));
+            }
+
+            @Override
+            public void refusedByLog(Failure refusal) {
+                responder.answer(Wire.refusalByLog(refusal));
             }
 
             @Override

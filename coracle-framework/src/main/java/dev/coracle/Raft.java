@@ -120,6 +120,10 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * <p>Only one client may use the session at a time. The call sends nothing to the cluster: if the session has expired, its
      * first command fails.
      *
+     * <p>The earlier user of the session may have had the next 256 numbers applied. So until 256 numbers after the first
+     * success, a failure has the certainty {@link RaftException.Certainty#UNKNOWN} whatever its kind, unless the state machine
+     * refused the command or its number was another command's.
+     *
      * @param nextSequence the number of the next command; answers to those below are not waited for any more
      * @throws IllegalArgumentException if {@code nextSequence} is not greater than 0
      */
@@ -223,9 +227,9 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
             public void done(Long index) {
                 T result;
                 try {
-                    result = query.apply(settings.machine);
-                } catch (Throwable thrown) {
-                    answer.threw(thrown);
+                    result = ApplicationCode.call(query, settings.machine);
+                } catch (ApplicationCode.FailedException e) {
+                    answer.threw(e);
                     return;
                 }
                 answer.done(result);

@@ -366,7 +366,8 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     /**
      * Refuses commands before they enter the log, for what can be said of a command without the state: the check throws a
      * {@link CommandRefusedException}. It runs on the thread that proposes, and again on the leader for commands that come from
-     * elsewhere, so any number of threads call it at once. By default no command is refused.
+     * elsewhere, so any number of threads call it at once. Anything else that it throws fails that request alone. By default
+     * no command is refused.
      */
     public RaftBuilder<C, R, S> commandCheck(Consumer<? super C> value) {
         settings.commandCheck = Objects.requireNonNull(value, "commandCheck");
@@ -403,9 +404,12 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
         return this;
     }
 
-    /** Hears what the log and the snapshots do on the disk, for metrics; on their threads, so it must return at once. */
+    /**
+     * Hears what the log and the snapshots do on the disk, for metrics; on their threads, so it must return at once. If it
+     * throws, the member logs the first failure and continues.
+     */
     public RaftBuilder<C, R, S> storageObserver(StorageObserver value) {
-        settings.storageObserver = Objects.requireNonNull(value, "storageObserver");
+        settings.storageObserver = new GuardedObserver(Objects.requireNonNull(value, "storageObserver"));
         return this;
     }
 

@@ -23,7 +23,7 @@ public final class RaftException extends RuntimeException {
         UNKNOWN
     }
 
-    /** What happened. */
+    /** What happened. Only the {@link Certainty} says whether a command may be applied. */
     public enum Kind {
         /** No leader was known, or none could be reached, until the deadline. */
         NO_LEADER,
@@ -53,7 +53,10 @@ public final class RaftException extends RuntimeException {
          * by this request; the certainty says whether an earlier one can have done it.
          */
         SESSION_EXPIRED,
-        /** The command was applied, exactly once, by an earlier request of its {@link ClientSession}; its result is lost. */
+        /**
+         * The command was applied, exactly once, by an earlier request of its {@link ClientSession}, and its result is lost;
+         * or the answer to a query cannot be encoded.
+         */
         RESULT_GONE,
         /** A query of the application threw; what it threw is the cause. */
         APPLICATION
@@ -86,7 +89,7 @@ public final class RaftException extends RuntimeException {
                         cause instanceof TimeoutException ? Kind.TIMED_OUT : Kind.UNKNOWN,
                         Certainty.UNKNOWN,
                         null,
-                        String.valueOf(cause),
+                        ApplicationCode.describe(cause),
                         cause);
     }
 

@@ -75,9 +75,7 @@ final class RaftifyLeader {
     private void await(BooleanSupplier isSo, String what, long deadlineNanos, Reply<?> reply, Runnable next) {
         if (isSo.getAsBoolean()) {
             next.run();
-        } else if (engine.hasStopped()) {
-            reply.failed(engine.notRunning());
-        } else if (engine.nanoTime() - deadlineNanos >= 0) {
+        } else if (engine.hasStopped() || engine.nanoTime() - deadlineNanos >= 0) {
             reply.failed(new Failure(Failure.Kind.UNKNOWN, id, "until now " + what + " is not in the log here"));
         } else {
             engine.schedule(() -> await(isSo, what, deadlineNanos, reply, next), POLL_NANOS);

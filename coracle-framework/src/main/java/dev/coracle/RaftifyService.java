@@ -154,7 +154,7 @@ final class RaftifyService<C, R extends @Nullable Object> implements RaftService
                     + settings.maxEntryBytes;
         }
         try {
-            settings.commandCheck.accept(settings.commands.decode(command));
+            ApplicationCode.check(command, settings.commands, settings.commandCheck);
             return null;
         } catch (CommandRefusedException e) {
             return "msg: it is refused: " + e.text();

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -97,7 +98,7 @@ final class Replica<C, R extends @Nullable Object> implements dev.coracle.node.S
 
     private final StateMachine<C, R> machine;
     private final Codec<C> commands;
-    private final Codec<R> results;
+    private final Function<R, byte[]> encodeResult;
     private final Sessions sessions = new Sessions();
     private final HashChain hash = new HashChain();
     private final @Nullable EntryFormatter<C> formatter;
@@ -122,7 +123,7 @@ final class Replica<C, R extends @Nullable Object> implements dev.coracle.node.S
             boolean olderMembers) {
         this.machine = machine;
         this.commands = commands;
-        this.results = results;
+        this.encodeResult = results::encode;
         this.formatter = formatter;
         this.stateText = stateText;
         this.onMembership = onMembership;
@@ -169,7 +170,11 @@ final class Replica<C, R extends @Nullable Object> implements dev.coracle.node.S
 
     private @Nullable Object apply(EntryInfo entry, long term, byte[] data) {
         long index = entry.index();
-        hash.add(index, term, data);
+        if (sessions.isExpiryUncertain()) {
+            hash.addUncertain(index, term, data);
+        } else {
+            hash.add(index, term, data);
+        }
         Envelope envelope;
         try {
             envelope = rules.decode(data);
@@ -180,7 +185,7 @@ final class Replica<C, R extends @Nullable Object> implements dev.coracle.node.S
             try {
                 return apply(entry, command.payload());
             } catch (CommandRefusedException e) {
-                return refusal(e);
+                return new Failure(Failure.Kind.COMMAND_REFUSED, RawNode.NONE, e.text());
             }
         }
         if (envelope instanceof Envelope.InSession command) {
@@ -207,12 +212,8 @@ final class Replica<C, R extends @Nullable Object> implements dev.coracle.node.S
         throw Check.unreachable("an envelope that nobody applies");
     }
 
-    private static Failure refusal(CommandRefusedException refusal) {
-        return new Failure(Failure.Kind.COMMAND_REFUSED, RawNode.NONE, refusal.text());
-    }
-
-    /** Applies a command unless it was applied before. Returns a {@link Sessions.Outcome}, or the refusal as a failure. */
-    private Object apply(EntryInfo entry, Envelope.InSession command) {
+    /** Applies a command unless it was applied before. */
+    private Sessions.Outcome apply(EntryInfo entry, Envelope.InSession command) {
         long index = entry.index();
         Sessions.Outcome known = sessions.find(command);
         if (known != null) {
@@ -224,20 +225,27 @@ final class Replica<C, R extends @Nullable Object> implements dev.coracle.node.S
             result = apply(entry, command.payload());
         } catch (CommandRefusedException e) {
             sessions.refused(command, index);
-            return refusal(e);
+            return new Sessions.Outcome.Refused(Failure.Kind.COMMAND_REFUSED, e.text());
         }
-        byte[] encoded = null;
-        try {
-            encoded = results.encode(result);
-        } catch (RuntimeException e) {
-            if (result == null) {
-                sessions.appliedToNull(command, index);
-                return new Sessions.Outcome.Applied(null);
-            }
-            LOG.error("a result cannot be encoded; what it came from is done all the same", e);
-        }
-        sessions.applied(command, index, encoded);
+        remember(command, index, result);
         return new Sessions.Outcome.Applied(result);
+    }
+
+    /** Records that a command is applied, whatever the codec does with its result. */
+    private void remember(Envelope.InSession command, long index, R result) {
+        try {
+            sessions.applied(command, index, ApplicationCode.call(encodeResult, result));
+        } catch (ApplicationCode.FailedException e) {
+            if (!(e.thrown() instanceof RuntimeException)) {
+                sessions.appliedWithUnknownSize(command, index);
+            } else if (result == null) {
+                sessions.appliedToNull(command, index);
+                return;
+            } else {
+                sessions.applied(command, index, null);
+            }
+            e.log("the result of entry " + index + " cannot be encoded; its command is applied");
+        }
     }
 
     private R apply(EntryInfo entry, byte[] payload) {
@@ -253,7 +261,8 @@ final class Replica<C, R extends @Nullable Object> implements dev.coracle.node.S
                     e);
         }
         if (LOG.isDebugEnabled()) {
-            String text = formatter != null ? formatter.format(command) : payload.length + " bytes";
+            String text = ApplicationCode.format(
+                    () -> formatter != null ? formatter.format(command) : payload.length + " bytes");
             LOG.debug("apply {}: {}", entry.index(), text);
         }
         return machine.apply(command, entry);
@@ -282,7 +291,7 @@ final class Replica<C, R extends @Nullable Object> implements dev.coracle.node.S
         SnapshotHead head = new SnapshotHead(membership.table(), sessions.pin(), olderMembers ? null : hash.end());
         StateMachine.PinnedState state = machine.snapshot();
         if (stateText != null && LOG.isDebugEnabled()) {
-            LOG.debug("a snapshot is taken: {}", stateText.get());
+            LOG.debug("a snapshot is taken: {}", ApplicationCode.format(stateText));
         }
         return new PinnedSnapshot() {
             @Override
@@ -311,7 +320,7 @@ final class Replica<C, R extends @Nullable Object> implements dev.coracle.node.S
         // Of what came before nothing is known then, and members that know more cannot be compared with.
         hash.restore(point == null ? new HashChain.Point(metadata.index(), metadata.index(), 0) : point);
         if (stateText != null && LOG.isDebugEnabled()) {
-            LOG.debug("the snapshot at {} is restored: {}", metadata.index(), stateText.get());
+            LOG.debug("the snapshot at {} is restored: {}", metadata.index(), ApplicationCode.format(stateText));
         }
         changed(metadata.index(), head.table(), metadata.confState());
     }

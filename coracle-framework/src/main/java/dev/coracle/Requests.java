@@ -23,6 +23,12 @@ final class Requests<C, R extends @Nullable Object> {
     /** A longer time is shortened to this one, so that no sum with it overflows. */
     static final Duration LONGEST = Duration.ofDays(365);
 
+    private static final Failure WINDOW_FULL = new Failure(
+            Failure.Kind.OVERLOADED,
+            RawNode.NONE,
+            "the session waits for as many as " + Sessions.WINDOW + " commands already, or for one that is as"
+                    + " many numbers behind");
+
     /**
      * What requests are made with.
      *
@@ -95,13 +101,13 @@ final class Requests<C, R extends @Nullable Object> {
             C command, Duration timeout, Function<byte[], LeaderTask<T>> task) {
         byte[] bytes = terms.commands.encode(command);
         Failure fault = fault(command, bytes);
-        return fault != null ? failed(fault) : lead(task.apply(side.wrap(bytes)), bytes.length, timeout);
+        return fault != null ? failed(exception(fault)) : lead(task.apply(side.wrap(bytes)), bytes.length, timeout);
     }
 
     CompletableFuture<R> query(C query, Duration timeout) {
         byte[] bytes = terms.commands.encode(query);
         return bytes.length > terms.maxEntryBytes
-                ? failed(tooLarge(bytes))
+                ? failed(exception(tooLarge(bytes)))
                 : lead(
                         new Tasks.Query<>(bytes, terms.results, unanswered -> {
                             throw Check.unreachable("a client does not lead");
@@ -131,8 +137,7 @@ final class Requests<C, R extends @Nullable Object> {
                         + terms.maxEntryBytes);
     }
 
-    private <T extends @Nullable Object> CompletableFuture<T> failed(Failure failure) {
-        RaftException exception = exception(failure);
+    private <T extends @Nullable Object> CompletableFuture<T> failed(RaftException exception) {
         side.commandFailed(exception.kind());
         return CompletableFuture.failedFuture(exception);
     }
@@ -204,44 +209,39 @@ final class Requests<C, R extends @Nullable Object> {
      * Replicates a command of a session.
      *
      * @param place takes the command's numbers once it is certain that it will be tried; may find no room
-     * @param first whether nobody can have tried it before
      */
-    CompletableFuture<R> propose(C command, Duration timeout, ClientSession.Place place, boolean first) {
+    CompletableFuture<R> propose(C command, Duration timeout, ClientSession.Place place) {
         byte[] bytes = terms.commands.encode(command);
         Failure fault = fault(command, bytes);
         if (fault != null) {
-            return failed(fault);
+            return failed(exception(fault, place.mayBeUsed(place.next())));
         }
         long deadlineNanos = deadline(timeout);
         Promise<R> promise = side.newPromise();
         Answer<R> answer = new Answer<>(promise, REQUEST_BYTES + bytes.length, side::commandFailed);
-        if (!answer.isAdmitted()) {
-            return promise;
-        }
-        Envelope.InSession numbered = place.take(bytes);
+        Failure overload = answer.admit();
+        Envelope.InSession numbered = overload == null ? place.take(bytes) : null;
         if (numbered == null) {
-            answer.failed(new Failure(
-                    Failure.Kind.OVERLOADED,
-                    RawNode.NONE,
-                    "the session waits for as many as " + Sessions.WINDOW + " commands already, or for one that is as"
-                            + " many numbers behind"));
+            answer.fail(exception(overload == null ? WINDOW_FULL : overload, place.mayBeUsed(place.next())));
             return promise;
         }
-        Reply<R> reply = new Reply<>() {
+        Reply<R> reply = new SessionReply<>() {
             @Override
             public void done(R result) {
-                place.leave(numbered.sequence());
+                place.leave(numbered.sequence(), true);
                 answer.done(result);
             }
 
             @Override
+            public void refusedByLog(Failure refusal) {
+                place.leave(numbered.sequence(), false);
+                answer.failed(refusal);
+            }
+
+            @Override
             public void failed(Failure failure) {
-                place.leave(numbered.sequence());
-                boolean triedElsewhere = failure.kind() == Failure.Kind.SESSION_EXPIRED && !first;
-                answer.failed(
-                        triedElsewhere
-                                ? new Failure(Failure.Kind.SESSION_IN_DOUBT, failure.leader(), failure.text())
-                                : failure);
+                place.leave(numbered.sequence(), false);
+                answer.fail(exception(failure, place.mayBeUsed(numbered.sequence())));
             }
         };
         new Attempt<>(
@@ -264,6 +264,11 @@ final class Requests<C, R extends @Nullable Object> {
     }
 
     private RaftException exception(Failure failure) {
+        return exception(failure, false);
+    }
+
+    /** @param triedElsewhere whether an earlier user of the session may have had the command applied */
+    private RaftException exception(Failure failure, boolean triedElsewhere) {
         RaftException.Kind kind = switch (failure.kind()) {
             case NOT_LEADER, NO_LEADER -> RaftException.Kind.NO_LEADER;
             case OVERLOADED -> RaftException.Kind.OVERLOADED;
@@ -291,7 +296,12 @@ final class Requests<C, R extends @Nullable Object> {
             // The command may have been the one that stopped the member.
             cause = side.failure();
         }
-        return new RaftException(kind, certainty, side.leader(failure.leader()), failure.text(), cause);
+        String text = failure.text();
+        if (triedElsewhere && certainty != RaftException.Certainty.UNKNOWN) {
+            certainty = RaftException.Certainty.UNKNOWN;
+            text += "; the command may have been applied before the session was resumed";
+        }
+        return new RaftException(kind, certainty, side.leader(failure.leader()), text, cause);
     }
 
     /** Answers a promise, and counts what is under way. */
@@ -308,16 +318,24 @@ final class Requests<C, R extends @Nullable Object> {
 
         /** Counts the request, or fails it if there are too many. */
         boolean isAdmitted() {
+            Failure overload = admit();
+            if (overload != null) {
+                failed(overload);
+            }
+            return overload == null;
+        }
+
+        /** Counts the request; returns the failure with which it must end if there are too many. */
+        private @Nullable Failure admit() {
             long open = openBytes.addAndGet(bytes);
             if (open <= terms.maxPendingBytes) {
-                return true;
+                return null;
             }
-            failed(new Failure(
+            return new Failure(
                     Failure.Kind.OVERLOADED,
                     RawNode.NONE,
                     "requests of " + (open - bytes) + " bytes are under way, maxPendingBytes is "
-                            + terms.maxPendingBytes));
-            return false;
+                            + terms.maxPendingBytes);
         }
 
         @Override
@@ -354,14 +372,14 @@ final class Requests<C, R extends @Nullable Object> {
         }
 
         /** The application failed where only the request suffers. */
-        void threw(Throwable thrown) {
+        void threw(ApplicationCode.FailedException failure) {
             openBytes.addAndGet(-bytes);
             promise.fail(new RaftException(
                     RaftException.Kind.APPLICATION,
                     RaftException.Certainty.NOT_DONE,
                     null,
-                    "the query threw: " + thrown,
-                    thrown));
+                    "the query threw: " + failure.getMessage(),
+                    failure.thrown()));
         }
     }
 }

@@ -41,7 +41,7 @@ final class SessionTasks {
             if (!(Envelope.decode(data) instanceof Envelope.InSession command)) {
                 throw new MalformedException("command", "it must be one of a session");
             }
-            settings.commandCheck.accept(settings.commands.decode(command.payload()));
+            ApplicationCode.check(command.payload(), settings.commands, settings.commandCheck);
             return new ProposeInSession<>(data, settings.results);
         }
 
@@ -58,12 +58,19 @@ final class SessionTasks {
             if (outcome instanceof Sessions.Outcome.Applied applied) {
                 reply.done((R) applied.result());
             } else if (outcome instanceof Sessions.Outcome.Refused refused) {
-                reply.failed(new Failure(refused.kind(), RawNode.NONE, refused.text()));
+                Failure failure = new Failure(refused.kind(), RawNode.NONE, refused.text());
+                // An expired session has no record of the number.
+                if (failure.certainty() == Failure.Certainty.NOT_DONE
+                        && failure.kind() != Failure.Kind.SESSION_EXPIRED) {
+                    SessionReply.refuse(reply, failure);
+                } else {
+                    reply.failed(failure);
+                }
             } else if (outcome instanceof Sessions.Outcome.Remembered remembered) {
                 R result;
                 try {
-                    result = results.decode(remembered.result());
-                } catch (RuntimeException e) {
+                    result = ApplicationCode.call(results::decode, remembered.result());
+                } catch (ApplicationCode.FailedException e) {
                     reply.failed(new Failure(
                             Failure.Kind.RESULT_GONE,
                             RawNode.NONE,

@@ -47,6 +47,12 @@ final class Sessions {
     /** In the place of the size: the result was null. Older versions read it as {@link #NO_BYTES}. */
     private static final int NULL = -3;
 
+    /**
+     * In the place of the size: the codec threw an error, such as a lack of memory, which other members may not have had. Older
+     * versions read it as {@link #NO_BYTES}.
+     */
+    private static final int UNKNOWN_SIZE = -4;
+
     /** What becomes of a command. */
     sealed interface Outcome {
         /** It was applied, now. */
@@ -64,7 +70,7 @@ final class Sessions {
      *
      * @param index its entry
      * @param checksum of the command, to tell another one under the same number
-     * @param size of its result's bytes; {@link #NO_BYTES}, {@link #REFUSED} or {@link #NULL} if it has none
+     * @param size of its result's bytes; one of the negative constants if it has none
      * @param result its result, or null if it was too long to be kept or has no bytes
      */
     private record Answer(long index, int checksum, int size, byte @Nullable [] result) {
@@ -83,6 +89,12 @@ final class Sessions {
 
         Session(SessionId id) {
             this.id = id;
+        }
+
+        long unknownSizes() {
+            return answers.values().stream()
+                    .filter(answer -> answer.size == UNKNOWN_SIZE)
+                    .count();
         }
 
         Session copy() {
@@ -131,6 +143,9 @@ final class Sessions {
 
     private long bytes;
 
+    /** The number of answers with {@link #UNKNOWN_SIZE} in all sessions. */
+    private long unknownSizes;
+
     /** How many sessions there are. */
     int size() {
         return sessions.size();
@@ -139,6 +154,14 @@ final class Sessions {
     /** What the limit in bytes is held against. */
     long bytes() {
         return bytes;
+    }
+
+    /**
+     * Tells whether members that could encode the results of unknown size may have expired a session that is still open here.
+     * Otherwise such results have no influence on which commands are applied.
+     */
+    boolean isExpiryUncertain() {
+        return sessions.size() > 1 && bytes + unknownSizes * MOST_ANSWER_BYTES > MOST_BYTES;
     }
 
     /** Opens a session with the entry at {@code index}. */
@@ -155,8 +178,13 @@ final class Sessions {
         Session session = sessions.get(id.index());
         if (session != null && session.id.equals(id)) {
             sessions.remove(id.index());
-            bytes -= session.bytes;
+            release(session);
         }
+    }
+
+    private void release(Session session) {
+        bytes -= session.bytes;
+        unknownSizes -= session.unknownSizes();
     }
 
     /**
@@ -228,7 +256,9 @@ final class Sessions {
         session.lowest = lowest;
         Iterator<Answer> gone = session.answers.headMap(lowest).values().iterator();
         while (gone.hasNext()) {
-            count(session, -gone.next().countedBytes());
+            Answer answer = gone.next();
+            count(session, -answer.countedBytes());
+            unknownSizes -= answer.size == UNKNOWN_SIZE ? 1 : 0;
             gone.remove();
         }
     }
@@ -247,6 +277,12 @@ final class Sessions {
     /** Notes that a command was applied that {@link #find} knew nothing of, and that its result is null. */
     void appliedToNull(Envelope.InSession command, long index) {
         note(command, index, NULL, null);
+    }
+
+    /** Notes that a new command was applied, and that its result has no bytes here although it may have on other members. */
+    void appliedWithUnknownSize(Envelope.InSession command, long index) {
+        unknownSizes++;
+        note(command, index, UNKNOWN_SIZE, null);
     }
 
     /** Notes that the state machine refused a command that {@link #find} knew nothing of. */
@@ -270,7 +306,7 @@ final class Sessions {
     private void expire() {
         Iterator<Session> eldest = sessions.values().iterator();
         while (sessions.size() > 1 && (sessions.size() > MOST || bytes > MOST_BYTES)) {
-            bytes -= eldest.next().bytes;
+            release(eldest.next());
             eldest.remove();
         }
     }
@@ -292,9 +328,11 @@ final class Sessions {
     void restore(Pinned pinned) {
         sessions.clear();
         bytes = 0;
+        unknownSizes = 0;
         for (Session session : pinned.sessions) {
             sessions.put(session.id.index(), session.copy());
             bytes += session.bytes;
+            unknownSizes += session.unknownSizes();
         }
     }
 

@@ -63,7 +63,7 @@ public record StopReason(Kind kind, String text, @Nullable Throwable cause) {
                             + " more, as others count on what it has forgotten: set the directory aside, remove the"
                             + " member, and let it join again with an empty one";
         }
-        return "an invariant is broken, or the state machine failed: " + cause
+        return "an invariant is broken, or the state machine failed: " + ApplicationCode.describe(cause)
                 + ". Nothing is lost that was acknowledged; find the cause before the node is started again,"
                 + " because it will read the same log";
     }

@@ -28,7 +28,7 @@ final class Tasks {
         if (!(rules.decode(data) instanceof Envelope.Command command)) {
             throw new MalformedException("command", "it must be one of the application");
         }
-        settings.commandCheck.accept(settings.commands.decode(command.payload()));
+        ApplicationCode.check(command.payload(), settings.commands, settings.commandCheck);
         return data;
     }
 
@@ -185,6 +185,11 @@ final class Tasks {
         }
 
         @Override
+        public boolean isReadOnly() {
+            return true;
+        }
+
+        @Override
         public void write(ByteWriter out) {
             out.rest(query);
         }
@@ -194,12 +199,14 @@ final class Tasks {
             local.node().read(deadlineNanos, LeaderTask.onDone(reply, index -> {
                 R answer;
                 try {
-                    answer = machine.apply(query);
-                } catch (RuntimeException e) {
+                    answer = ApplicationCode.call(machine, query);
+                } catch (ApplicationCode.FailedException e) {
                     reply.failed(new Failure(
                             Failure.Kind.COMMAND_REFUSED,
                             RawNode.NONE,
-                            e instanceof CommandRefusedException refusal ? refusal.text() : "the query threw: " + e));
+                            e.thrown() instanceof CommandRefusedException refusal
+                                    ? refusal.text()
+                                    : "the query threw: " + e.getMessage()));
                     return;
                 }
                 reply.done(answer);

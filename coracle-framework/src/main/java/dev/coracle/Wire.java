@@ -37,6 +37,9 @@ final class Wire {
      */
     private static final int NULL_RESULT = 255;
 
+    /** Follows a failure that is a refusal by the log. Older versions neither write nor read anything there. */
+    private static final byte REFUSED_BY_LOG = 1;
+
     private Wire() {}
 
     /**
@@ -44,8 +47,9 @@ final class Wire {
      *
      * @param failure why the request was not done; null if it was
      * @param result what came of the request if it was done
+     * @param refusedByLog whether the failure is {@linkplain SessionReply a refusal by the log}
      */
-    record Answer<T extends @Nullable Object>(@Nullable Failure failure, T result) {}
+    record Answer<T extends @Nullable Object>(@Nullable Failure failure, T result, boolean refusedByLog) {}
 
     /**
      * The head of a request.
@@ -67,15 +71,20 @@ final class Wire {
         return out.toByteArray();
     }
 
+    /** Encodes a result; if its codec fails, a failure that does not deny that the task was done. */
     static <T extends @Nullable Object> byte[] result(LeaderTask<T> task, T result) {
         ByteWriter out = new ByteWriter().bool(true);
         try {
-            task.writeResult(result, out);
-        } catch (RuntimeException e) {
+            ApplicationCode.run(writer -> task.writeResult(result, writer), out);
+        } catch (ApplicationCode.FailedException e) {
             if (result == null) {
                 return failure(NULL_RESULT, RawNode.NONE, "it was done, and its result is null");
             }
-            throw e;
+            e.log("a result cannot be encoded; its request is done");
+            // The caller would repeat a query with an unknown outcome until its deadline.
+            Failure.Kind kind = task.isReadOnly() ? Failure.Kind.RESULT_GONE : Failure.Kind.UNKNOWN;
+            return failure(new Failure(
+                    kind, RawNode.NONE, "it was done, and its result cannot be encoded: " + e.getMessage()));
         }
         return out.toByteArray();
     }
@@ -92,6 +101,10 @@ final class Wire {
     @SuppressWarnings("NullAway") // The result is null only where the state machine's was.
     static <R extends @Nullable Object> R readResult(ByteReader in, Codec<R> results) throws MalformedException {
         return in.bool("present") ? results.decode(in.rest()) : null;
+    }
+
+    static byte[] refusalByLog(Failure refusal) {
+        return new ByteWriter().rest(failure(refusal)).int8(REFUSED_BY_LOG).toByteArray();
     }
 
     static byte[] failure(Failure failure) {
@@ -115,11 +128,15 @@ final class Wire {
     @SuppressWarnings("NullAway") // The result is null where the state machine's was, or beside a failure.
     static <T extends @Nullable Object> Answer<T> read(byte[] answer, LeaderTask<T> task) throws MalformedException {
         if (answer.length > 1 && answer[0] == 0 && Byte.toUnsignedInt(answer[1]) == NULL_RESULT) {
-            return new Answer<>(null, null);
+            return new Answer<>(null, null, false);
         }
         ByteReader in = new ByteReader(answer);
         Failure failure = readFailure(in);
-        return failure == null ? new Answer<>(null, task.readResult(in)) : new Answer<>(failure, null);
+        if (failure == null) {
+            return new Answer<>(null, task.readResult(in), false);
+        }
+        byte[] rest = in.rest();
+        return new Answer<>(failure, null, rest.length > 0 && rest[0] == REFUSED_BY_LOG);
     }
 
     /** Reads a failure; null if the answer is a result, which is read next. */

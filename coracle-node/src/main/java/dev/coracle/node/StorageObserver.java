@@ -6,7 +6,8 @@ package dev.coracle.node;
  *
  * <p>Each is called by the thread that did it, as soon as it is done: the storage writer, the log's housekeeping, the
  * entry reader, the snapshot writer, the applier or the loop, of which several may call at once. That thread waits, so
- * an implementation must return at once, and must not throw: what it throws stops the node. Calls allocate nothing.
+ * an implementation must return at once, and must not throw: what it throws stops a bare node, while the framework logs it.
+ * The node allocates nothing for these calls.
  *
  * <p>Durations are in nanoseconds of the {@link Clock} that was handed in with the observer; sizes are in bytes.
  */

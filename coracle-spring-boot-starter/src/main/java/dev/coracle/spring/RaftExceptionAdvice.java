@@ -38,7 +38,8 @@ final class RaftExceptionAdvice {
         if (RaftException.of(thrown) != failure) {
             throw thrown;
         }
-        ProblemDetail problem = failure.getCause() instanceof CommandRefusedException refusal
+        ProblemDetail problem = failure.certainty() == RaftException.Certainty.NOT_DONE
+                        && failure.getCause() instanceof CommandRefusedException refusal
                 ? ProblemDetail.forStatusAndDetail(HttpStatusCode.valueOf(422), refusal.getMessage())
                 : ProblemDetail.forStatusAndDetail(status(failure.kind(), failure.certainty()), detail(failure));
         problem.setProperty("kind", failure.kind());
@@ -56,10 +57,12 @@ final class RaftExceptionAdvice {
         if (certainty == RaftException.Certainty.RETRY) {
             return HttpStatus.SERVICE_UNAVAILABLE;
         }
+        if (certainty == RaftException.Certainty.UNKNOWN) {
+            return HttpStatus.GATEWAY_TIMEOUT;
+        }
         return switch (kind) {
             case TOO_LARGE -> HttpStatus.BAD_REQUEST;
-            case REFUSED, SESSION_EXPIRED, RESULT_GONE -> HttpStatus.CONFLICT;
-            case UNKNOWN, TIMED_OUT -> HttpStatus.GATEWAY_TIMEOUT;
+            case REFUSED, SESSION_EXPIRED -> HttpStatus.CONFLICT;
             default -> HttpStatus.INTERNAL_SERVER_ERROR;
         };
     }

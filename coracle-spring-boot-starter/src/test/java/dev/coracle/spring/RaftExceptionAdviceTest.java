@@ -140,8 +140,7 @@ class RaftExceptionAdviceTest {
     void onlyWhatIsCertainlyNotDoneMayBeTriedAgain() {
         for (Kind kind : Kind.values()) {
             assertThat(RaftExceptionAdvice.status(kind, Certainty.RETRY)).isEqualTo(HttpStatus.SERVICE_UNAVAILABLE);
-            assertThat(RaftExceptionAdvice.status(kind, Certainty.UNKNOWN))
-                    .isNotEqualTo(HttpStatus.SERVICE_UNAVAILABLE);
+            assertThat(RaftExceptionAdvice.status(kind, Certainty.UNKNOWN)).isEqualTo(HttpStatus.GATEWAY_TIMEOUT);
         }
         assertThat(RaftExceptionAdvice.status(Kind.TIMED_OUT, Certainty.UNKNOWN))
                 .isEqualTo(HttpStatus.GATEWAY_TIMEOUT);
