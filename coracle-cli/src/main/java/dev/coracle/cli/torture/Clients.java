@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -67,6 +68,12 @@ final class Clients {
         if (failure != null) {
             throw new IllegalStateException("a client failed", failure);
         }
+    }
+
+    /** The keys that all clients write at the moment. */
+    List<Long> sharedKeys() {
+        long first = (System.nanoTime() - beginNanos) / EPOCH.toNanos() * SHARED_KEYS;
+        return LongStream.range(first, first + SHARED_KEYS).boxed().toList();
     }
 
     /** A write of a fresh key through a member. */
@@ -139,8 +146,7 @@ final class Clients {
         }
 
         private Outcome act(Member member) throws InterruptedException {
-            long epoch = (System.nanoTime() - beginNanos) / EPOCH.toNanos();
-            long shared = epoch * SHARED_KEYS + random.nextInt(SHARED_KEYS);
+            long shared = sharedKeys().get(random.nextInt(SHARED_KEYS));
             int kind = random.nextInt(10);
             if (kind < 4) {
                 return write(name, web, member, shared, "v" + values.incrementAndGet());

@@ -272,7 +272,17 @@ final class Torture {
             List<Step> plan = options.isLying
                     ? Plan.powerCuts(options.time)
                     : Plan.of(options.seed, options.nodes, faults, options.time);
-            nemesis.run(plan, options.time, new Progress(recorder));
+            // Not in an upgrade: older versions take no backups, or incomplete ones.
+            try (Backups backups = new Backups(options, members, clients, recorder)) {
+                backups.start();
+                nemesis.run(plan, options.time, new Progress(recorder));
+                backups.finish();
+                Waiting.until(CALM_TIMEOUT, () -> {
+                    nemesis.watch();
+                    return backups.isFinished();
+                });
+                checks.add(backups.check());
+            }
         }
 
         say("No more faults: everybody has %s to come back", text(CALM_TIMEOUT));
@@ -395,7 +405,8 @@ final class Torture {
                         : back.done().size() + " of " + back.refused() + " done" + some(back.done()));
     }
 
-    private static String some(List<OnceWrite> writes) {
+    /** Names the first few of some writes. */
+    static String some(List<OnceWrite> writes) {
         List<OnceWrite> first = writes.subList(0, Math.min(SHOWN, writes.size()));
         return ", among them "
                 + String.join(

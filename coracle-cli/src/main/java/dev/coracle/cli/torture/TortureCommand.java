@@ -41,7 +41,7 @@ import picocli.CommandLine.Spec;
             "Starts members of the memstore, kills them, makes them stand still, cuts their links and their power, fills"
                     + " their disks and fails their syncs, while clients write and read through all of them. Then everybody"
                     + " must come back, agree, and have every acknowledged write, and the clients' histories must be"
-                    + " linearizable.",
+                    + " linearizable. Backups that are taken meanwhile must restore all that was acknowledged before them.",
             "",
             "The seed decides what is done when and to whom; what comes of it does not repeat itself. Faults that need"
                     + " root, or a program that is not here, are named and left out.",
