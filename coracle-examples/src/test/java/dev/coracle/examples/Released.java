@@ -34,6 +34,18 @@ public final class Released {
         if (tar.waitFor() != 0) {
             throw new IOException("tar cannot unpack " + archive);
         }
+        return contents(version, name);
+    }
+
+    /** The versions that left a backup, {@code native.backup}. */
+    public static List<Path> versionsWithBackup() throws IOException {
+        return versions().stream()
+                .filter(version -> Files.exists(version.resolve("native.backup")))
+                .toList();
+    }
+
+    /** What the cluster {@code name} of a version must contain. */
+    public static Map<String, String> contents(Path version, String name) throws IOException {
         Map<String, String> contents = new LinkedHashMap<>();
         for (String line : Files.readAllLines(version.resolve(name + ".txt"))) {
             if (!line.startsWith("#")) {

@@ -36,13 +36,13 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
-import java.util.Set;
 import java.util.StringJoiner;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
 import org.eclipse.jetty.http.HttpURI;
 import org.eclipse.jetty.http.UriCompliance;
@@ -92,8 +92,12 @@ import org.slf4j.LoggerFactory;
  * <p>Keys, ids and terms are decimal u64. Values are UTF-8, escaped by percent signs where a URL needs it; a plus sign is
  * itself. U+0000 cannot be part of a URL. {@code HEAD} is answered as {@code GET}, without the body.
  *
- * <p>A request is either done as it was sent or refused with a text that says why: 400 for one that breaks a rule, or that
- * has a query, a fragment or a body where none is read; 404 for a key without a value; 405 with the methods that are
+ * <p>A query, fragment or body that a request does not read is ignored. It is refused only where it could be meant to change
+ * what is destroyed: beside a value in the path, as the body of {@code DELETE}, and as the query of {@code /leave}. {@code
+ * ?_=NUMBER} is ignored there, too.
+ *
+ * <p>A refusal has a text that says why: 400 for a request that breaks a rule;
+ * 404 for a key without a value; 405 with the methods that are
  * served; 409 for what does not fit the member's state, also for a value when the state is at its limit; 413 for a value above the limit; 503 when it cannot be served now
  * or it is not known whether it was done, with the leader's address on a second line where it is known.
  *
@@ -112,8 +116,8 @@ final class WebApi implements AutoCloseable {
 
     private static final long STOP_MILLIS = 5_000;
 
-    /** The routes that read a query. */
-    private static final Set<String> READS = Set.of(StoreRoutes.KEY, StoreRoutes.LIST, "/digest");
+    /** What clients append to get past caches. */
+    private static final Pattern CACHE_BUSTER = Pattern.compile("_=[0-9]+");
 
     private static final String REQUESTS =
             "The requests are PUT /store/{key} with the value as the body, PUT /store/{key}/{value}, with a slash in"
@@ -233,7 +237,7 @@ final class WebApi implements AutoCloseable {
     }
 
     private void routes(RoutesConfig routes) {
-        routes.beforeMatched(WebApi::requireAllIsRead);
+        routes.beforeMatched(WebApi::refuseMisleadingParts);
         new StoreRoutes(this).addTo(routes);
         answerReads(routes, "/leader", this::leader);
         answerReads(routes, "/leader_id", this::leader);
@@ -286,30 +290,34 @@ final class WebApi implements AutoCloseable {
         routes.head(path, handler);
     }
 
-    /** Refuses a request with a part that its route would ignore: its sender expects something that would not happen. */
-    private static void requireAllIsRead(Context context) {
+    /**
+     * Refuses a part that the route would ignore, where that could destroy something: it may belong to the value of a write, or
+     * name another member than the one that would leave.
+     */
+    private static void refuseMisleadingParts(Context context) {
         HttpURI uri =
                 ServletContextRequest.getServletContextRequest(context.req()).getHttpURI();
         String query = uri.getQuery();
         String fragment = uri.getFragment();
-        boolean stores = context.method().equals(HandlerType.PUT);
+        boolean valueInPath =
+                context.method().equals(HandlerType.PUT) && !route(context).equals(StoreRoutes.KEY);
         // A value may end with a question mark; anywhere else a query without text says nothing.
-        if (query != null && (stores || !query.isEmpty()) && !READS.contains(route(context))) {
+        if (query != null
+                && !CACHE_BUSTER.matcher(query).matches()
+                && (valueInPath || (route(context).equals("/leave") && !query.isEmpty()))) {
             throw unread(
                     context,
                     "query: \"" + HttpText.abbreviated("?" + query) + '"',
-                    stores ? "; in a value, ? is %3F" : "");
+                    valueInPath ? "; in a value, ? is %3F" : "");
         }
-        if (fragment != null) {
+        if (valueInPath && fragment != null) {
             throw unread(
-                    context,
-                    "fragment: \"" + HttpText.abbreviated("#" + fragment) + '"',
-                    stores ? "; in a value, # is %23" : "");
+                    context, "fragment: \"" + HttpText.abbreviated("#" + fragment) + '"', "; in a value, # is %23");
         }
         // Of a body in chunks the length is not known yet.
-        if (!(stores && route(context).equals(StoreRoutes.KEY))
+        if ((valueInPath || context.method().equals(HandlerType.DELETE))
                 && (context.req().getContentLengthLong() > 0 || context.header("Transfer-Encoding") != null)) {
-            throw unread(context, "body: it", stores ? "; the value is the end of the path" : "");
+            throw unread(context, "body: it", valueInPath ? "; the value is the end of the path" : "");
         }
     }
 
@@ -502,7 +510,8 @@ final class WebApi implements AutoCloseable {
         HttpText.plain(context.status(status), failure.getMessage() + certainty + leader);
     }
 
-    private static String sha256(TextMap map) {
+    /** The digest of what a snapshot of the map would hold. */
+    static String sha256(TextMap map) {
         try {
             MessageDigest digest = MessageDigest.getInstance("SHA-256");
             HashStore.write(map, new DigestOutputStream(OutputStream.nullOutputStream(), digest));

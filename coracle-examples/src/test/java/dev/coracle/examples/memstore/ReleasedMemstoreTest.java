@@ -6,13 +6,16 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.coracle.Raft;
 import dev.coracle.SessionId;
+import dev.coracle.StoppedMember;
 import dev.coracle.examples.Released;
 import dev.coracle.examples.ThisProgram;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -78,6 +81,29 @@ class ReleasedMemstoreTest {
                     .propose(new Insert(2, "in the session of then"))
                     .get();
             assertThat(second.read(store -> store.get(2)).get()).isEqualTo("in the session of then");
+        }
+    }
+
+    @ParameterizedTest(allowZeroInvocations = true)
+    @MethodSource("dev.coracle.examples.Released#versionsWithBackup")
+    void aBackupIsRestored(Path version, @TempDir Path folder) throws Exception {
+        Map<String, String> contents = Released.contents(version, "native");
+        try (InputStream backup = Files.newInputStream(version.resolve("native.backup"))) {
+            StoppedMember.restore(backup, folder);
+        }
+        try (Raft<MapCommand, Boolean, HashStore> raft = Raft.builder(
+                        new HashStore(), MapCommand.CODEC, MapCommand.RESULT)
+                .raftAddress("127.0.0.1:0")
+                .dataDirectory(folder)
+                .start()) {
+            TextMap map = raft.read(HashStore::pin).get();
+            assertThat(String.valueOf(map.size())).isEqualTo(contents.get("entries"));
+            assertThat(WebApi.sha256(map)).isEqualTo(contents.get("sha256"));
+            assertThat(raft.members()).hasSize(1);
+            raft.session(SessionId.parse(contents.get("session")), Long.parseLong(contents.get("session.next")))
+                    .propose(new Insert(2, "in the old session"))
+                    .get();
+            assertThat(raft.read(store -> store.get(2)).get()).isEqualTo("in the old session");
         }
     }
 

@@ -199,17 +199,33 @@ class WebApiTest {
             PUT /store/14/what?    | query: "?" is not read by PUT /store/{key}/{value}; in a value, ? is %3F
             PUT /store/14/a#b      | fragment: "#b" is not read by PUT /store/{key}/{value}; in a value, # is %23
             POST /leave?id=3       | query: "?id=3" is not read by POST /leave
-            GET /leader?x          | query: "?x" is not read by GET /leader
             """)
-    void partsOfAUrlThatNothingReadsAreRefused(String request, String reason) throws Exception {
+    void misleadingPartsOfAUrlAreRefused(String request, String reason) throws Exception {
         assertThat(raw(request + " HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n"))
                 .startsWith("HTTP/1.1 400 ")
                 .endsWith("\r\n\r\n" + reason);
         assertThat(get("/store/14").status()).isEqualTo(404);
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "GET /leader?_=1, ''",
+        "GET /leader_id?x, ''",
+        "GET /peers?pretty=true#top, ''",
+        "GET /debug?_=1, {}",
+        "GET /digest, {}",
+        "GET /health/live?verbose, ''",
+        "POST /snapshot, {}",
+        "POST /snapshot?now, a=b",
+        "PUT /store/1400/v?_=1, ''"
+    })
+    void harmlessPartsThatNothingReadsAreIgnored(String request, String body) throws Exception {
+        assertThat(raw(request + " HTTP/1.1\r\nHost: x\r\nContent-Length: " + body.length() + "\r\n\r\n" + body))
+                .startsWith("HTTP/1.1 200 ");
+    }
+
     @Test
-    void aBodyIsRefusedWhereNoneIsRead() throws Exception {
+    void aBodyIsRefusedBesideAValueInThePath() throws Exception {
         String complaint = "body: it is not read by PUT /store/{key}/; the value is the end of the path";
         assertThat(raw("PUT /store/15/ HTTP/1.1\r\nHost: x\r\nContent-Length: 5\r\n\r\nvalue"))
                 .startsWith("HTTP/1.1 400 ")
