@@ -78,6 +78,8 @@ spec:
         runAsNonRoot: true
         # Makes the volume writable for the image's user.
         fsGroup: 65532
+        # Otherwise each mount opens all files to that group.
+        fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: coracle

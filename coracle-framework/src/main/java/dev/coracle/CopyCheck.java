@@ -17,7 +17,7 @@ import java.util.Set;
  * older copy, or the original has gone on elsewhere. One that does know it is a copy all the same while the original still
  * answers. Nothing of that is written down, so that a whole cluster can be put back from copies of one moment. What this cannot
  * see: an older copy while all who remember are down, and a copy of the time since the last start. A leader finds the
- * latter's log too short for what was acknowledged.
+ * latter's log too short for what was acknowledged. A remembered start that is older than the caller's history proves nothing.
  */
 final class CopyCheck {
     /** How long another process may seem to run with a copy of this directory; connections of dead ones end before. */
@@ -68,7 +68,7 @@ final class CopyCheck {
             // Who was let in before and runs still is the original, and the one that came after it a clone.
             known.put(caller.node(), new Known(newest, 0, caller.address()));
         } else if (last.start != newest) {
-            if (!starts.contains(last.start)) {
+            if (!StartHistory.mayInclude(starts, last.start)) {
                 return Verdict.refused(
                         RefusalCode.COPY,
                         Member.nameOf(caller.node()) + " has started at " + last.address

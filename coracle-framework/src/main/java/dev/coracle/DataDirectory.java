@@ -4,6 +4,7 @@ import dev.coracle.node.Disk;
 import dev.coracle.node.DiskFile;
 import dev.coracle.node.StorageException;
 import java.io.IOException;
+import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
@@ -20,13 +21,10 @@ final class DataDirectory implements AutoCloseable {
     /** A log that is not of etcd's kind, and would not find its own files among those. */
     private static final String OTHER_LOG = "log";
 
-    /**
-     * An empty file that is there as long as a member has joined to vote and does not vote yet. Not a line of the cluster
-     * file, which versions without learners that join would lose.
-     */
-    private static final String AWAITS_VOTE = "awaits-vote";
-
     private static final String TEMPORARY_SUFFIX = ".tmp";
+
+    /** Of the file beside a log that says how much of it is durable. */
+    private static final String SYNCED_SUFFIX = ".synced";
 
     /** What a node that keeps nothing is said to be in. */
     private static final Path NOWHERE = Path.of("memory");
@@ -43,7 +41,14 @@ final class DataDirectory implements AutoCloseable {
     /** Changed under the lock. Requests read it, and must not wait for a disk that hangs. */
     private volatile @Nullable ClusterFile file;
 
-    private volatile boolean awaitsVote;
+    /** Set while a member has joined to vote and does not vote yet. */
+    private final Mark awaitsVote;
+
+    /** Set before a founder's cluster file is written; its value is {@link #stoppedBy}. */
+    private final Mark founder;
+
+    /** Set from before a restore's first write until its last one, the cluster file. While it is set, data may be deleted. */
+    private final Mark restoring;
 
     /** Not this object's own: requests ask what the directory is, and must not wait for a disk that hangs. */
     private final Object startsLock = new Object();
@@ -61,6 +66,9 @@ final class DataDirectory implements AutoCloseable {
         this.logName = logName;
         this.lock = lock;
         this.file = file;
+        awaitsVote = new Mark(disk, path, "awaits-vote");
+        founder = new Mark(disk, path, "founder");
+        restoring = new Mark(disk, path, "restoring");
     }
 
     /** What a node has in place of a directory that keeps nothing. */
@@ -89,13 +97,28 @@ final class DataDirectory implements AutoCloseable {
         boolean done = false;
         try {
             DataDirectory directory = new DataDirectory(disk, path, logName, lock, ClusterFile.read(disk, path));
-            directory.awaitsVote = exists(disk, path.resolve(AWAITS_VOTE));
+            directory.readMarks(disk);
             done = true;
             return directory;
         } finally {
             if (!done) {
                 close(lock);
             }
+        }
+    }
+
+    private void readMarks(Disk kept) throws StorageException {
+        try {
+            for (String name : kept.list(path)) {
+                List.of(awaitsVote, founder, restoring).forEach(mark -> mark.recognize(name));
+            }
+        } catch (IOException e) {
+            throw ClusterFile.failed("list", path, e);
+        }
+        if (file != null && isRestoring()) {
+            // A restore was killed right after its last write, which must be durable before the mark goes.
+            file.write(kept, path);
+            restoring.set(null);
         }
     }
 
@@ -162,14 +185,19 @@ final class DataDirectory implements AutoCloseable {
 
     /** Says what the directory is from now on. */
     synchronized void become(ClusterFile newFile) throws StorageException {
-        if (closed) {
-            throw new StorageException(path + " may belong to another node by now: this one has closed it");
-        }
+        requireOpen();
         if (!newFile.equals(file)) {
             if (disk != null) {
                 newFile.write(disk, path);
             }
             file = newFile;
+            restoring.set(null);
+        }
+    }
+
+    private void requireOpen() throws StorageException {
+        if (closed) {
+            throw new StorageException(path + " may belong to another node by now: this one has closed it");
         }
     }
 
@@ -186,44 +214,102 @@ final class DataDirectory implements AutoCloseable {
 
     /** Tells whether this member has joined to vote and does not vote yet. */
     boolean awaitsVote() {
-        return awaitsVote;
+        return awaitsVote.value() != null;
     }
 
     /** Remembers whether this member has joined to vote and does not vote yet, durably. */
     synchronized void setAwaitsVote(boolean awaits) throws StorageException {
-        if (awaits == awaitsVote || closed) {
-            return;
+        if (!closed) {
+            awaitsVote.set(awaits ? "" : null);
         }
-        Path marker = path.resolve(AWAITS_VOTE);
+    }
+
+    /** Tells whether this member began its cluster alone and empty, and may yet turn out to have begun a second one. */
+    boolean isFounder() {
+        return founder.value() != null;
+    }
+
+    /** Remembers that durably, and forgets {@link #stoppedBy}. */
+    synchronized void setFounder(boolean isFounder) throws StorageException {
+        requireOpen();
+        founder.set(isFounder ? "" : null);
+    }
+
+    /** The id of the cluster whose call has stopped this founder, in hexadecimal; null if there is none. */
+    @Nullable
+    String stoppedBy() {
+        String other = founder.value();
+        return other == null || other.isEmpty() ? null : other;
+    }
+
+    /** Remembers durably that another cluster's call stops this founder. */
+    synchronized void setStoppedBy(String clusterId) throws StorageException {
+        requireOpen();
+        founder.set(clusterId);
+    }
+
+    /** Tells whether a restore has begun here and has not ended. */
+    boolean isRestoring() {
+        return restoring.value() != null;
+    }
+
+    /**
+     * Marks the directory as being restored, and deletes what an unfinished restore has left. {@link #become} ends that.
+     *
+     * @throws StartException if it holds other data
+     */
+    synchronized void beginRestore() throws StartException, StorageException {
+        if (!isRestoring() && (file != null || holdsAnyLog() || holdsFiles(snapshots()))) {
+            throw new StartException(
+                    StartException.Kind.CONTRADICTION,
+                    path + " holds a member, or what is left of one: restore into an empty directory");
+        }
+        restoring.set("");
+        Disk kept = Objects.requireNonNull(disk);
         try {
-            if (disk != null && awaits) {
-                disk.open(marker, Disk.Mode.CREATE_OR_TRUNCATE).close();
-            } else if (disk != null) {
-                disk.delete(marker);
+            for (String name : List.of(WAL, OTHER_LOG, SNAPSHOTS)) {
+                // The folders themselves may be links or mount points.
+                if (kept.exists(path.resolve(name))) {
+                    empty(kept, path.resolve(name));
+                }
+                if (kept.exists(path.resolve(name + SYNCED_SUFFIX))) {
+                    kept.delete(path.resolve(name + SYNCED_SUFFIX));
+                }
             }
-            if (disk != null) {
-                disk.syncDirectory(path);
-            }
+            kept.syncDirectory(path);
         } catch (IOException e) {
-            throw ClusterFile.failed(awaits ? "write" : "delete", marker, e);
+            throw ClusterFile.failed("delete an unfinished restore in", path, e);
         }
-        awaitsVote = awaits;
+    }
+
+    private static void empty(Disk disk, Path folder) throws IOException {
+        for (String name : disk.list(folder)) {
+            Path child = folder.resolve(name);
+            try {
+                disk.delete(child);
+            } catch (DirectoryNotEmptyException e) {
+                empty(disk, child);
+                disk.delete(child);
+            }
+        }
+        disk.syncDirectory(folder);
     }
 
     /**
      * Notes a start, durably.
      *
-     * @param start a random id
+     * @param random makes the id of the start
      * @return the ids of the last starts, this one last; none if they cannot be written, so that a disk that is full, or
      *     that can only be read, keeps no member from running
      */
-    List<Long> noteStart(long start) {
+    List<Long> noteStart(long random) {
         if (disk == null) {
             return List.of();
         }
         synchronized (startsLock) {
             try {
-                StartHistory history = StartHistory.read(disk, path).with(start);
+                StartHistory before = StartHistory.read(disk, path);
+                StartHistory history = before.with(before.nextId(random));
                 history.write(disk, path);
                 starts = history;
                 return history.ids();
@@ -252,14 +338,6 @@ final class DataDirectory implements AutoCloseable {
                 // That counts only after many starts that nobody has let in.
                 Engine.LOG.debug("{} cannot be written", path.resolve(StartHistory.NAME), e);
             }
-        }
-    }
-
-    private static boolean exists(Disk disk, Path path) throws StorageException {
-        try {
-            return disk.exists(path);
-        } catch (IOException e) {
-            throw ClusterFile.failed("find", path, e);
         }
     }
 

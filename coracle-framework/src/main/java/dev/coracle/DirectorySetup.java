@@ -53,8 +53,15 @@ final class DirectorySetup {
         }
         if (found != null) {
             requireNoContradiction(found);
+            SecondCluster.requireReleased(settings, directory);
             requireSameCluster(found);
             return found;
+        }
+        if (directory.isRestoring()) {
+            throw new StartException(
+                    StartException.Kind.CONTRADICTION,
+                    name("dataDirectory") + ": a restore into " + directory.path()
+                            + " did not finish. Repeat it, or give the node an empty directory");
         }
         if (settings.requireData) {
             throw new StartException(
@@ -68,6 +75,8 @@ final class DirectorySetup {
                     + " directory");
         }
         ClusterFile file = begin(deadlineNanos);
+        directory.setFounder(
+                file.dialect() == Dialect.NATIVE && file.firstMembers().size() == 1);
         directory.become(file);
         return file;
     }
@@ -109,6 +118,7 @@ final class DirectorySetup {
             return;
         }
         Map<String, byte[]> answers = ask(settings.namedAddresses(), CallKind.IDENTIFY);
+        answers.values().removeIf(answer -> isOf(settings.ignoreCluster, answer));
         if (!answers.isEmpty() && answers.values().stream().noneMatch(answer -> isOf(found.clusterId(), answer))) {
             throw new StartException(
                     StartException.Kind.CONTRADICTION,
@@ -169,7 +179,7 @@ final class DirectorySetup {
             Member me = self(listed.members());
             return file(
                     dialect,
-                    clusterIdOf(dialect == Dialect.NATIVE ? listed.members() : List.of()),
+                    newClusterId(dialect, listed.members()),
                     me.id(),
                     incarnation,
                     listed.members(),
@@ -188,8 +198,16 @@ final class DirectorySetup {
         long id = settings.id == 0 ? 1 : settings.id;
         // Its real address, if the system is to pick the port, is written with the log's first entry.
         Member only = Member.voter(id, settings.raftAddress);
-        long clusterId = dialect == Dialect.NATIVE ? ClusterIds.founded(random()) : clusterIdOf(List.of());
+        long clusterId = newClusterId(dialect, List.of(only));
         return file(dialect, clusterId, id, incarnation, List.of(only), addresses(List.of(only)));
+    }
+
+    /** Several first members must derive the same id. A single one must not derive the id of a cluster that it once began. */
+    private long newClusterId(Dialect dialect, List<Member> first) {
+        if (dialect != Dialect.NATIVE) {
+            return clusterIdOf(List.of());
+        }
+        return first.size() == 1 ? ClusterIds.founded(world.timeMillis(), random()) : clusterIdOf(first);
     }
 
     private ClusterFile join(List<String> addresses, long incarnation, long deadlineNanos) throws StartException {

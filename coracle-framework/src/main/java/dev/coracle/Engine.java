@@ -45,6 +45,7 @@ final class Engine<C, R extends @Nullable Object, S extends StateMachine<C, R>>
     private final World world;
     private final DataDirectory directory;
     private final World.Worker worker;
+    private final MachineUse<C, R> machine;
     private final Replica<C, R> replica;
     private final Answers answers;
     private final Promise<StopReason> stopped;
@@ -53,7 +54,7 @@ final class Engine<C, R extends @Nullable Object, S extends StateMachine<C, R>>
 
     private final Listeners listeners;
     private final Contacts contacts = new Contacts(this);
-    private final SecondCluster secondCluster = new SecondCluster(this);
+    private final SecondCluster secondCluster;
     private final CopyCheck copies = new CopyCheck(this);
     private final MemberRequests requests;
     private final BackupSender backups;
@@ -90,6 +91,8 @@ final class Engine<C, R extends @Nullable Object, S extends StateMachine<C, R>>
         this.settings = settings;
         this.world = world;
         this.directory = directory;
+        this.machine = new MachineUse<>(settings.machine, settings.applied);
+        this.secondCluster = new SecondCluster(settings, directory, world.clock(), this::wasAlwaysAlone, this::stop);
         this.requests = new MemberRequests(this, world.disk());
         this.answers = new Answers(world.threads().dependents());
         this.stopped = newPromise();
@@ -105,7 +108,7 @@ final class Engine<C, R extends @Nullable Object, S extends StateMachine<C, R>>
                 "coracle-listener-" + directory.path().getFileName());
         Function<? super S, String> stateText = settings.snapshotFormatter;
         this.replica = new Replica<>(
-                settings.applied,
+                machine,
                 settings.commands,
                 settings.results,
                 settings.formatter,
@@ -123,8 +126,6 @@ final class Engine<C, R extends @Nullable Object, S extends StateMachine<C, R>>
         Engine<C, R, S> engine = new Engine<>(settings, world, directory);
         boolean done = false;
         try {
-            InitialStates.ofProcess().begin(settings.machine);
-            engine.usesMachine = true;
             new MemberStart<>(engine, settings, world, directory).start();
             done = true;
             return engine;
@@ -170,11 +171,10 @@ final class Engine<C, R extends @Nullable Object, S extends StateMachine<C, R>>
                 replica.rules().changes());
         recoveredCommit = started.view().commit();
         started.onFailure(this::onFailure);
+        machine.begin(started.view().applied() > 0);
+        usesMachine = true;
         ClusterFile file = file();
         if (file.state() == ClusterFile.State.NEW) {
-            if (file.isFirstMember() && file.peers().size() == 1) {
-                secondCluster.begin();
-            }
             // From here on the node may vote, so that an empty log must never be taken for a new one again.
             directory.change(known ->
                     known.withState(known.isFirstMember() ? ClusterFile.State.MEMBER : ClusterFile.State.JOINING));
@@ -327,6 +327,10 @@ final class Engine<C, R extends @Nullable Object, S extends StateMachine<C, R>>
 
     Events events() {
         return events;
+    }
+
+    MachineUse<C, R> machine() {
+        return machine;
     }
 
     CopyCheck copies() {
@@ -491,6 +495,12 @@ final class Engine<C, R extends @Nullable Object, S extends StateMachine<C, R>>
         return running != null && running.view().applied() >= recoveredCommit;
     }
 
+    private boolean wasAlwaysAlone() {
+        boolean replayed = hasReplayed();
+        MemberTable table = replica.membership().table();
+        return replayed && table.members().size() <= 1 && table.removed().isEmpty();
+    }
+
     private void persist() {
         persisting.set(false);
         // Asked before the members are: what they are after the replay counts.
@@ -549,7 +559,12 @@ final class Engine<C, R extends @Nullable Object, S extends StateMachine<C, R>>
 
     @Override
     public void mistaken(Handshake handshake) {
-        secondCluster.calledBy(handshake);
+        worker.execute(() -> secondCluster.calledBy(handshake));
+    }
+
+    @Override
+    public void misaddressed(Handshake handshake) {
+        mistaken(handshake);
     }
 
     @Override
@@ -686,7 +701,7 @@ final class Engine<C, R extends @Nullable Object, S extends StateMachine<C, R>>
             worker.close();
             backups.close();
             if (usesMachine) {
-                InitialStates.ofProcess().end(settings.machine);
+                machine.end();
             }
         } finally {
             // Whatever failed before: as long as it is locked, no other node of this process can have it.

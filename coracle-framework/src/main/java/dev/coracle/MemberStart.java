@@ -32,6 +32,9 @@ final class MemberStart<C, R extends @Nullable Object, S extends StateMachine<C,
     private final World world;
     private final DataDirectory directory;
 
+    /** Done when the applier has restored the newest snapshot, if there is one. */
+    private final CompletableFuture<Done> restored = new CompletableFuture<>();
+
     MemberStart(Engine<C, R, S> engine, Settings<C, R, S> settings, World world, DataDirectory directory) {
         this.engine = engine;
         this.settings = settings;
@@ -137,6 +140,7 @@ final class MemberStart<C, R extends @Nullable Object, S extends StateMachine<C,
         requireRunning();
         if (check.confirmed().isDone()) {
             result(running);
+            awaitRestored();
         } else {
             Engine.LOG.info(
                     "{} waits for the other first members to confirm that its id is new", Member.nameOf(file.id()));
@@ -151,10 +155,15 @@ final class MemberStart<C, R extends @Nullable Object, S extends StateMachine<C,
 
     /** Waits until the state is that of the newest snapshot: a member that cannot restore it has not started. */
     private void awaitRestored() throws StartException, StorageException {
-        CompletableFuture<Done> restored = new CompletableFuture<>();
+        await(world.threads(), CompletableFuture.anyOf(restored, engine.stopped()));
+        requireRunning();
+    }
+
+    private void watchRestore() {
         Objects.requireNonNull(engine.node()).staleRead(engine.nanoTime() + Long.MAX_VALUE / 2, new Reply<>() {
             @Override
             public void done(Long index) {
+                engine.machine().keepFirstState();
                 restored.complete(Done.DONE);
             }
 
@@ -163,8 +172,6 @@ final class MemberStart<C, R extends @Nullable Object, S extends StateMachine<C,
                 // Without a deadline it fails with the node alone, whose reason follows.
             }
         });
-        await(world.threads(), CompletableFuture.anyOf(restored, engine.stopped()));
-        requireRunning();
     }
 
     /** Throws what has stopped the node while it started, if anything has. */
@@ -195,6 +202,7 @@ final class MemberStart<C, R extends @Nullable Object, S extends StateMachine<C,
                             + " an empty directory");
         }
         engine.run(stores, config(file, protocol));
+        watchRestore();
         if (leadsFirst(file, fresh)) {
             engine.worker().execute(() -> campaign(CAMPAIGNS));
         }

@@ -33,6 +33,11 @@ final class PeerRequests<C, R extends @Nullable Object> implements CallHandler, 
     }
 
     @Override
+    public String clusterName() {
+        return settings.clusterName;
+    }
+
+    @Override
     public Verdict admit(Handshake handshake, Connection connection) {
         Verdict verdict = identify(handshake.node(), handshake.address(), connection);
         if (verdict.isAccepted()) {

@@ -364,6 +364,23 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
+     * Releases a founder that has stopped because another cluster of the same name expects a member at its address, which is
+     * what happens after a founder's directory was emptied. Set it only if the founder's own cluster is the right one. One
+     * start with it releases the directory permanently; a member {@link #inMemory} needs it at each start.
+     *
+     * @param clusterId the other cluster's id, as the error names it
+     */
+    public RaftBuilder<C, R, S> ignoreCluster(String clusterId) {
+        settings.require(
+                clusterId.matches("\\p{XDigit}{1,16}"),
+                "ignoreCluster",
+                '"' + clusterId + '"',
+                "must be the cluster id that the error names: 1 to 16 hexadecimal digits");
+        settings.ignoreCluster = Long.parseUnsignedLong(clusterId, 16);
+        return this;
+    }
+
+    /**
      * Refuses commands before they enter the log, for what can be said of a command without the state: the check throws a
      * {@link CommandRefusedException}. It runs on the thread that proposes, and again on the leader for commands that come from
      * elsewhere, so any number of threads call it at once. Anything else that it throws fails that request alone. By default

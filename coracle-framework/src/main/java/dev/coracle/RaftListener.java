@@ -16,7 +16,8 @@ public interface RaftListener {
     /**
      * This member leads, and its state has everything that was acknowledged by the leaders before.
      *
-     * @param term greater than that of all leaders before, on any member
+     * @param term greater than that of all leaders before, on any member; across a restore or recovery as far as
+     *     {@link StoppedMember#beginNewCluster} says
      */
     default void onLeadershipGained(long term) {}
 

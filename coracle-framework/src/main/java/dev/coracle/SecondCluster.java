@@ -1,42 +1,78 @@
 package dev.coracle;
 
+import dev.coracle.node.Clock;
+import dev.coracle.node.StorageException;
 import dev.coracle.transport.grpc.Handshake;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
+import java.util.Objects;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Notices that another cluster takes this member for one of its own. A founder whose directory was emptied begins a second
- * cluster, and the first one still calls it, by the id that every founder has. But an address passes to others, too, and a
- * new cluster at an address that another one used looks the same: so the member says what it sees, and stops only while it
- * is alone and has just begun, when next to nothing is lost by it.
+ * Stops a founder that began a second cluster because its directory was emptied, when the first cluster calls it. The
+ * directory remembers that, so a restart does not bring the second cluster back.
+ *
+ * <p>An unrelated cluster may call a reused address, too. So a member stops only if everything fits an emptied founder, and
+ * warns otherwise. A new cluster of one member with the name and the address of an older one fits as well: only the operator
+ * can tell the two apart, by {@link RaftBuilder#ignoreCluster}.
  */
 final class SecondCluster {
-    private static final long YOUNG_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final Logger LOG = LoggerFactory.getLogger(Raft.class);
     private static final int MOST_CLUSTERS = 10;
 
-    private final Engine<?, ?, ?> engine;
+    private final Settings<?, ?, ?> settings;
+    private final DataDirectory directory;
+    private final Clock clock;
+    private final BooleanSupplier alwaysAlone;
+    private final Consumer<StopReason> stop;
 
-    /** What there is to say, by the other cluster's id. */
+    /** By the other cluster's id. */
     private final Map<Long, String> warnings = Collections.synchronizedMap(new LinkedHashMap<>());
 
-    /** When this member began a cluster by itself, if this start did. The worker's. */
-    private long begunNanos;
-
-    private boolean begun;
-
-    SecondCluster(Engine<?, ?, ?> engine) {
-        this.engine = engine;
+    /**
+     * @param alwaysAlone whether the cluster never had another member; false while the log is replayed, which delays the
+     *     decision until the other cluster calls again
+     */
+    SecondCluster(
+            Settings<?, ?, ?> settings,
+            DataDirectory directory,
+            Clock clock,
+            BooleanSupplier alwaysAlone,
+            Consumer<StopReason> stop) {
+        this.settings = settings;
+        this.directory = directory;
+        this.clock = clock;
+        this.alwaysAlone = alwaysAlone;
+        this.stop = stop;
     }
 
-    /** This start begins a cluster of one. */
-    void begin() {
-        engine.worker().execute(() -> {
-            begun = true;
-            begunNanos = engine.nanoTime();
-        });
+    /** Refuses to start a founder that another cluster has stopped, unless the settings release it, which is permanent. */
+    static void requireReleased(Settings<?, ?, ?> settings, DataDirectory directory)
+            throws StartException, StorageException {
+        String other = directory.stoppedBy();
+        if (other == null) {
+            return;
+        }
+        if (!other.equals(Long.toHexString(settings.ignoreCluster))) {
+            throw new StartException(
+                    StartException.Kind.IDENTITY,
+                    settings.name("dataDirectory") + ": the founder in " + directory.path()
+                            + " has stopped because another cluster takes it for one of its own. "
+                            + advice(settings, other));
+        }
+        directory.setFounder(false);
+    }
+
+    private static String advice(Settings<?, ?, ?> settings, String other) {
+        return "If the data directory was emptied, this is a second cluster, whose writes the first one never sees: set the"
+                + " directory aside, and start with an empty one and " + settings.name("join")
+                + ". If this cluster is the right one, start once with " + settings.name("ignoreCluster") + " set to \""
+                + other + "\"";
     }
 
     /** What an operator should know. */
@@ -46,32 +82,59 @@ final class SecondCluster {
         }
     }
 
-    /** A node of another cluster calls this one under its id. */
+    /** A node of another cluster expects one of its members at this address. Called on the worker, at each attempt. */
     void calledBy(Handshake caller) {
-        engine.worker().execute(() -> warn(caller));
-    }
-
-    private void warn(Handshake caller) {
-        if (warnings.containsKey(caller.clusterId()) || warnings.size() == MOST_CLUSTERS || engine.hasStopped()) {
+        ClusterFile file = Objects.requireNonNull(directory.file());
+        if (!mayMeanThisMember(caller, file)) {
             return;
         }
-        String own = Member.nameOf(engine.id());
         String text = Member.nameOf(caller.node()) + " of another cluster, at " + caller.address()
-                + ", takes this member, "
-                + own + " at " + engine.file().address() + ", for one of its own. If the data directory was emptied, "
-                + "this is a second cluster, whose writes the first one never sees: set the directory aside and let "
-                + own + " join the first one, at " + caller.address() + ", with an empty one. If this cluster was begun"
-                + " anew because the other one was lost, end " + Member.nameOf(caller.node()) + " there. If only the"
-                + " address was used by that cluster before, remove " + own + " there";
-        warnings.put(caller.clusterId(), text);
-        boolean young = begun && engine.nanoTime() - begunNanos < YOUNG_NANOS;
-        if (young && engine.members().size() == 1) {
-            engine.stop(new StopReason(
-                    StopReason.Kind.FAILED,
-                    text + ". This member is alone and has just begun, and stops; started again, it goes on",
-                    null));
-        } else {
-            Engine.LOG.error("{}", text);
+                + ", takes this member, " + Member.nameOf(file.id()) + " at " + file.address()
+                + ", for one of its own. ";
+        if (isLoneFounder(file) && mayBeFirstCluster(caller, file)) {
+            stop(text, Long.toHexString(caller.clusterId()));
+        } else if (!warnings.containsKey(caller.clusterId()) && warnings.size() < MOST_CLUSTERS) {
+            String warning = text
+                    + "If this cluster began with an emptied data directory, it is a second cluster, whose"
+                    + " writes the first one never sees: let its members join the first one with empty directories. If it"
+                    + " replaces the other cluster, end " + Member.nameOf(caller.node()) + " there. If only the address"
+                    + " was reused, remove " + Member.nameOf(caller.receiver()) + " there";
+            warnings.put(caller.clusterId(), warning);
+            LOG.error("{}", warning);
         }
+    }
+
+    /** A founder had another id if it began with a backup, or had joined its companions after an earlier loss. */
+    private boolean mayMeanThisMember(Handshake caller, ClusterFile file) {
+        return caller.receiver() == file.id()
+                || (directory.isFounder()
+                        && (ClusterIds.isRestored(caller.clusterId())
+                                || settings.namedAddresses().contains(caller.address())));
+    }
+
+    /** Tells whether this member began its cluster at its present address, and nobody has joined since. */
+    private boolean isLoneFounder(ClusterFile file) {
+        return directory.isFounder()
+                && file.firstMembers().stream()
+                        .map(Member::address)
+                        .anyMatch(first -> first.equals(settings.raftAddress) || first.equals(file.address()))
+                && alwaysAlone.getAsBoolean();
+    }
+
+    /** Released versions send no name, so theirs may be the same. */
+    private boolean mayBeFirstCluster(Handshake caller, ClusterFile file) {
+        return caller.clusterId() != settings.ignoreCluster
+                && (caller.clusterName().isEmpty() || caller.clusterName().equals(file.clusterName()))
+                && !ClusterIds.isFoundedAfter(caller.clusterId(), file.clusterId(), clock.timeMillis());
+    }
+
+    private void stop(String text, String other) {
+        String why = text + advice(settings, other);
+        try {
+            directory.setStoppedBy(other);
+        } catch (StorageException e) {
+            why += ". The directory could not record this, so a restart is not refused: " + e.getMessage();
+        }
+        stop.accept(new StopReason(StopReason.Kind.FAILED, why, new StartException(StartException.Kind.IDENTITY, why)));
     }
 }

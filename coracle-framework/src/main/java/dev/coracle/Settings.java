@@ -87,6 +87,10 @@ final class Settings<C, R extends @Nullable Object, S extends StateMachine<C, R>
     int maxEntryBytes = 1 << 20;
     long maxPendingBytes = 64 << 20;
     boolean requireData;
+
+    /** The cluster whose calls do not stop this founder; 0 for none. */
+    long ignoreCluster;
+
     StorageObserver storageObserver = StorageObserver.NONE;
 
     final List<RaftListener> listeners = new ArrayList<>();

@@ -22,7 +22,7 @@ public final class StartException extends Exception {
         IN_USE,
         /** The data directory is empty, and {@link RaftBuilder#requireData} was set. */
         NO_DATA,
-        /** The other members know this id with another data directory. */
+        /** The other members know this id with another data directory, or another cluster has stopped this founder. */
         IDENTITY,
         /** The node has left its cluster, or was removed. */
         LEFT,

@@ -10,9 +10,12 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * The starts of a data directory, each with a random id, which tell the directory from its copies: what is done with the one
- * the other does not know. The last ones are in the file {@code starts}, which has two places of a sector that are written
- * in turn. So a crash leaves one of them, and a start needs no room on the disk.
+ * The starts of a data directory, which tell the directory from its copies: neither knows the other's later starts. The upper
+ * half of an id counts the starts from an arbitrary value, and the lower half is random.
+ *
+ * <p>The last ones are in the file {@code starts}, which is overwritten in place, so that a start needs no room on the disk.
+ * Its first two places are written in turn; older versions know only these. As they share a physical block, which a crash may
+ * damage as a whole, a third place in the next block repeats each write after it is synced.
  *
  * @param generation how often the file was written; the place with the higher one counts
  * @param admitted how many of the ids are known to have been let in by another member, or are older than one that was
@@ -29,6 +32,11 @@ record StartHistory(long generation, int admitted, List<Long> ids) {
      */
     private static final int MOST_UNKNOWN = 8;
 
+    /** How far back a start counts as forgotten; not far, since the ids of older versions are random in both halves. */
+    private static final int MOST_FORGOTTEN = 1 << 20;
+
+    private static final long COUNT_UNIT = 1L << Integer.SIZE;
+    private static final int SPARE_POSITION = 4_096;
     private static final int PLACE_BYTES = 512;
     private static final int CHECKSUM_BYTES = Integer.BYTES;
     private static final StartHistory EMPTY = new StartHistory(0, 0, List.of());
@@ -41,9 +49,9 @@ record StartHistory(long generation, int admitted, List<Long> ids) {
         }
         StartHistory newest = EMPTY;
         try (DiskFile file = disk.open(path, Disk.Mode.READ)) {
-            for (int place = 0; place < 2; place++) {
+            for (int position : new int[] {0, PLACE_BYTES, SPARE_POSITION}) {
                 ByteBuffer bytes = ByteBuffer.allocate(PLACE_BYTES);
-                if (file.read(bytes, (long) place * PLACE_BYTES) == PLACE_BYTES) {
+                if (file.read(bytes, position) == PLACE_BYTES) {
                     StartHistory found = decode(bytes.flip());
                     newest = found.generation > newest.generation ? found : newest;
                 }
@@ -59,10 +67,25 @@ record StartHistory(long generation, int admitted, List<Long> ids) {
         try (DiskFile file = disk.open(path, there ? Disk.Mode.WRITE : Disk.Mode.CREATE_NEW)) {
             file.write(encode(), generation % 2 * PLACE_BYTES);
             file.sync();
+            file.write(encode(), SPARE_POSITION);
+            file.sync();
         }
         if (!there) {
             disk.syncDirectory(directory);
         }
+    }
+
+    /** The id of the next start. */
+    long nextId(long random) {
+        return ids.isEmpty()
+                ? random
+                : ((ids.get(ids.size() - 1) + COUNT_UNIT) & -COUNT_UNIT) | (random & (COUNT_UNIT - 1));
+    }
+
+    /** Tells whether a start may belong to a history: it is among the ids, or so old that it had to make room. */
+    static boolean mayInclude(List<Long> ids, long start) {
+        int age = (int) (ids.get(0) >>> Integer.SIZE) - (int) (start >>> Integer.SIZE);
+        return ids.contains(start) || (ids.size() == MOST && age > 0 && age <= MOST_FORGOTTEN);
     }
 
     /** This, with one more start. */
@@ -72,7 +95,8 @@ record StartHistory(long generation, int admitted, List<Long> ids) {
         int known = admitted;
         if (more.size() > MOST) {
             boolean manyUnknown = more.size() - known > MOST_UNKNOWN;
-            more.remove(manyUnknown ? known : 0);
+            // The first unknown ones stay: a member may have let one in just before a crash.
+            more.remove(manyUnknown ? known + MOST_UNKNOWN / 2 : 0);
             known -= manyUnknown ? 0 : 1;
         }
         return new StartHistory(generation + 1, known, List.copyOf(more));

@@ -13,6 +13,10 @@ import org.jspecify.annotations.Nullable;
  * any of them stops the node, since the states of the members could differ from there. To refuse a command, return a result
  * that says so, or throw a {@link CommandRefusedException}.
  *
+ * <p>A machine may be started again after its member has stopped. For that the applier itself pins and writes up to 1 MiB of
+ * its first state, once; a failure there stops nothing. A later start that finds no snapshot restores that state before
+ * its applier runs, on another thread, and is refused if the machine was changed and that state is not known.
+ *
  * @param <C> the commands
  * @param <R> the results; {@link Void} if there are none
  */

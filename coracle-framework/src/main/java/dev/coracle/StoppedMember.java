@@ -131,10 +131,10 @@ public final class StoppedMember implements AutoCloseable {
     /**
      * Begins a new cluster with a {@linkplain Raft#backup backup}: its first member is made in a directory, and has the id of
      * the member that wrote the backup. Start it there, and let others join it with empty directories. Clients' sessions go
-     * on.
+     * on. The first term is chosen as by {@link #beginNewCluster}. A restore that failed or was killed can be repeated.
      *
      * @param backup stays open
-     * @param dataDirectory missing or empty
+     * @param dataDirectory missing, empty, or left by an unfinished restore
      * @throws StartException if something is there
      * @throws IOException if the backup cannot be read, or is damaged
      */
@@ -154,20 +154,21 @@ public final class StoppedMember implements AutoCloseable {
             throws StartException, IOException, StorageException {
         Backup.Reader reader = new Backup.Reader(backup);
         try (DataDirectory directory = lock(world.disk(), path, logStore)) {
-            if (directory.file() != null || directory.holdsAnyLog()) {
-                throw new StartException(
-                        StartException.Kind.CONTRADICTION,
-                        path + " holds a member, or what is left of one: restore into an empty directory");
-            }
+            directory.beginRestore();
             FileSnapshotStore snapshots = FileSnapshotStore.open(world.disk(), directory.snapshots(), GROUP);
             try (LogStore log = openLog(world.disk(), directory, snapshots, logStore)) {
                 fill(log, snapshots, reader);
             }
-            // Only now that everything is there and sound the directory is a member's.
-            directory.become(reader.head().toClusterFile(newClusterId(world)));
-        }
-        try (StoppedMember member = open(path, logStore, world)) {
-            member.beginNewCluster();
+            long clusterId = newClusterId(world);
+            ClusterFile file = reader.head().toClusterFile(clusterId).inNewCluster(clusterId);
+            try (LogStore log = openLog(world.disk(), directory, snapshots, logStore)) {
+                StoppedMember member = new StoppedMember(world, directory, file, snapshots, log);
+                member.commit(member.prepareChanges());
+            }
+            // Last, since it ends the restore: until then no member starts here, and another restore may begin.
+            directory.setAwaitsVote(false);
+            directory.setFounder(false);
+            directory.become(file);
         }
     }
 
@@ -299,27 +300,44 @@ public final class StoppedMember implements AutoCloseable {
      * it was. What was acknowledged and never reached this member is lost. The new cluster has another id, so that members
      * of the old one can neither join nor outvote it.
      *
+     * <p>Its first term is the time in milliseconds since 1970, and at least one above the stored term. So terms do not fall,
+     * unless this machine's clock is behind the one of an earlier restore or recovery.
+     *
      * <p>Start the member as ever afterwards, and let others join it with empty directories. If this fails, it can be done
      * again.
      */
     public void beginNewCluster() throws StorageException {
+        List<Entry> entries = prepareChanges();
         // A member that changed its cluster and not yet its log waits for a majority that cannot come; the other way
         // round it would lead in the old cluster.
         directory.become(file.inNewCluster(newClusterId(world)));
         directory.setAwaitsVote(false);
-        long term = Math.max(recovered.hardState().term(), last.term()) + 1;
+        directory.setFounder(false);
+        commit(entries);
+    }
+
+    /** The entries that leave this member alone, in the new cluster's first term; the log has room for them. */
+    private List<Entry> prepareChanges() throws StorageException {
+        // The old cluster may have reached terms that this member never saw, but not one for each millisecond.
+        long term = Math.max(Math.max(recovered.hardState().term(), last.term()) + 1, world.timeMillis());
         List<Entry> entries = new ArrayList<>();
         for (ConfChangeV2 change : changesToBeAlone()) {
             byte[] data = file.newRules(0).changes().encode(change);
-            Entry entry = new Entry(term, last.index() + 1 + entries.size(), EntryType.CONF_CHANGE_V2, data);
-            entries.add(entry);
-            members.apply(entry);
+            entries.add(new Entry(term, last.index() + 1 + entries.size(), EntryType.CONF_CHANGE_V2, data));
         }
         if (!log.makeRoom(GROUP, (long) CHANGE_BYTES * (entries.size() + 1))) {
             throw new StorageException("the disk of " + directory.path() + " is full: make room, and try again");
         }
+        return entries;
+    }
+
+    private void commit(List<Entry> entries) throws StorageException {
+        long term = entries.get(0).term();
         log.append(GROUP, new HardState(term, 0, last.index() + entries.size()), entries);
         log.sync();
+        for (Entry entry : entries) {
+            members.apply(entry);
+        }
         last = new EntryId(term, last.index() + entries.size());
     }
 

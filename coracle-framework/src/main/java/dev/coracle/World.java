@@ -143,7 +143,7 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
         return new World(new RealClock(), new FileDisk(), new SecureRandom(), new RealThreads(), new GrpcNetworks());
     }
 
-    /** The calendar's time in milliseconds since 1970: nothing is decided by it here. */
+    /** The calendar's time in milliseconds since 1970. Consensus does not depend on it. */
     public long timeMillis() {
         return clock.timeMillis();
     }

@@ -1,6 +1,7 @@
 package dev.coracle;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import java.io.IOException;
@@ -8,11 +9,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A founder whose directory was emptied must not go unnoticed when it begins a second cluster. */
 class SecondClusterTest {
@@ -49,20 +54,105 @@ class SecondClusterTest {
         }
     }
 
-    @Test
-    void whoBeganASecondClusterIsToldByTheFirst() throws Exception {
-        String address = emptiedFounder();
-        Raft<String, Long, Journal> again = cluster.start("a", builder -> builder.raftAddress(address));
-        StopReason why = again.stopped().join();
-        assertThat(why.kind()).isEqualTo(StopReason.Kind.FAILED);
-        assertThat(why.text())
-                .contains("node 2 of another cluster, at " + cluster.get("b").raftAddress())
-                .contains("started again, it goes on");
+    /** Starts a member that must stop, during its start or later, and returns why it did. */
+    private String stopText(String name, Consumer<RaftBuilder<String, Long, Journal>> settings) throws Exception {
+        try {
+            StopReason why =
+                    cluster.start(name, settings).stopped().get(Cluster.PATIENCE.toSeconds(), TimeUnit.SECONDS);
+            assertThat(why.kind()).isEqualTo(StopReason.Kind.FAILED);
+            return why.text();
+        } catch (StartException e) {
+            return e.getMessage();
+        }
+    }
 
-        // It may be right: the address may have been that of the other cluster's member before.
-        Raft<String, Long, Journal> insists = cluster.start("a", builder -> builder.raftAddress(address));
-        Cluster.until("it is warned", () -> !insists.status().warnings().isEmpty());
-        assertThat(insists.propose("two").join()).isEqualTo(1);
+    /** Starts a member that must only warn of the cluster of b. */
+    private void requireOnlyWarned(String name, Consumer<RaftBuilder<String, Long, Journal>> settings)
+            throws Exception {
+        cluster.stop("b");
+        Raft<String, Long, Journal> member = cluster.start(name, settings);
+        member.propose("before the call").join();
+        cluster.start("b");
+        Cluster.until(
+                "it is warned", () -> member.status().warnings().toString().contains("of another cluster"));
+        member.propose("after the call").join();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anEmptiedFounderStaysStoppedUntilItIsReleased(boolean listed) throws Exception {
+        List<Member> alone = Cluster.listed(1);
+        String address = alone.get(0).address();
+        Consumer<RaftBuilder<String, Long, Journal>> asEver =
+                builder -> (listed ? builder.members(alone) : builder).raftAddress(address);
+        cluster.start("a", asEver);
+        cluster.start("b", builder -> builder.join(address));
+        String first = Long.toHexString(cluster.get("a").engine().file().clusterId());
+        cluster.stop("b");
+        cluster.stop("a");
+        empty("a");
+        // A restart before the first cluster calls changes nothing.
+        cluster.start("a", asEver).propose("in the second cluster").join();
+        cluster.stop("a");
+        String caller = cluster.start("b").raftAddress();
+
+        String advice = "ignoreCluster set to \"" + first + "\"";
+        assertThat(stopText("a", asEver)).contains("node 2 of another cluster, at " + caller, advice);
+        assertThat(cluster.directory("a").resolve("founder." + first)).isEmptyFile();
+        cluster.stop("b");
+        assertThatThrownBy(() -> cluster.start("a", asEver)).hasMessageContaining(advice);
+        assertThatThrownBy(() -> cluster.start("a", asEver.andThen(builder -> builder.ignoreCluster("abc"))))
+                .hasMessageContaining(advice);
+        assertThatThrownBy(() -> cluster.builder("a").ignoreCluster("true")).hasMessageContaining("hexadecimal");
+
+        cluster.start("a", asEver.andThen(builder -> builder.ignoreCluster(first)));
+        cluster.stop("a");
+        cluster.start("b");
+        requireOnlyWarned("a", asEver);
+    }
+
+    @Test
+    void theEmptiedFirstMemberOfARecoveredClusterStopsWhateverIdItHad() throws Exception {
+        emptiedFounder();
+        cluster.stop("b");
+        try (StoppedMember survivor = StoppedMember.open(cluster.directory("b"))) {
+            survivor.beginNewCluster();
+        }
+        String address = cluster.start("b").raftAddress();
+        cluster.start("c", builder -> builder.join(address));
+        cluster.stop("b");
+        empty("b");
+        assertThat(stopText("b", builder -> builder.raftAddress(address))).contains("ignoreCluster");
+    }
+
+    @Test
+    void anUnrelatedClusterAtAReusedAddressIsOnlyWarned() throws Exception {
+        String address = emptiedFounder();
+        requireOnlyWarned("named", builder -> builder.raftAddress(address).clusterName("other"));
+        cluster.stop("named");
+
+        cluster.start("moved").close();
+        requireOnlyWarned("moved", builder -> builder.raftAddress(address));
+        cluster.stop("moved");
+
+        cluster.get("b").close();
+        cluster.start("grown", builder -> builder.raftAddress(address));
+        cluster.start("learner", builder -> builder.join(address).learner(true));
+        cluster.stop("grown");
+        requireOnlyWarned("grown", builder -> builder.raftAddress(address));
+    }
+
+    /** The founder's volume was not mounted for a while, and another member joined the second cluster. */
+    @Test
+    void theSecondClusterDoesNotStopTheFirst() throws Exception {
+        String address = Cluster.freeAddresses(1).get(0);
+        cluster.start("a", builder -> builder.raftAddress(address)).close();
+        long founded = System.currentTimeMillis();
+        Cluster.until("ids have a later time", () -> System.currentTimeMillis() > founded + 16);
+        cluster.start("unmounted", builder -> builder.raftAddress(address));
+        cluster.start("b", builder -> builder.join(address));
+        cluster.stop("unmounted");
+        requireOnlyWarned("a", builder -> builder.raftAddress(address));
     }
 
     @Test

@@ -6,10 +6,13 @@ import dev.coracle.node.FileDisk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class StartHistoryTest {
     private static final long SEED = 20261223;
@@ -61,7 +64,8 @@ class StartHistoryTest {
         read().with(1).write(disk, directory);
         read().with(2).write(disk, directory);
         Path file = directory.resolve(StartHistory.NAME);
-        byte[] sound = Files.readAllBytes(file);
+        // The part that older versions read and write.
+        byte[] sound = Arrays.copyOf(Files.readAllBytes(file), 1_024);
         Random random = new Random(SEED);
         for (int i = 0; i < 1_000; i++) {
             byte[] damaged = sound.clone();
@@ -74,5 +78,35 @@ class StartHistoryTest {
         }
         Files.write(file, new byte[3]);
         assertThat(read().ids()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 4_096})
+    void aDamagedBlockLosesNoStart(int block) throws IOException {
+        StartHistory history = StartHistory.read(disk, Path.of("src/test/resources/starts-1"));
+        history.write(disk, directory);
+        Path file = directory.resolve(StartHistory.NAME);
+        assertThat(file).hasSameBinaryContentAs(Path.of("src/test/resources/starts-2/starts"));
+        byte[] bytes = Files.readAllBytes(file);
+        Arrays.fill(bytes, block, Math.min(bytes.length, block + 4_096), (byte) -1);
+        Files.write(file, bytes);
+        assertThat(read()).isEqualTo(history);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {1, -1, Long.MAX_VALUE})
+    void aForgottenStartProvesNothingButAMissedOneDoes(long first) {
+        Random random = new Random(SEED);
+        StartHistory history = new StartHistory(1, 1, List.of(first));
+        for (int i = 0; i < 100; i++) {
+            StartHistory copy = history;
+            long next = history.nextId(random.nextLong());
+            history = history.with(next).withAdmitted();
+            assertThat(StartHistory.mayInclude(history.ids(), first)).isTrue();
+            for (int j = 0; j < 2 * StartHistory.MOST; j++) {
+                copy = copy.with(copy.nextId(random.nextLong()));
+                assertThat(StartHistory.mayInclude(copy.ids(), next)).isFalse();
+            }
+        }
     }
 }

@@ -167,6 +167,7 @@ class StoppedMemberTest {
         assertThat(called.size()).isEqualTo(backup.size());
         rafts.get(0).propose("three").join();
 
+        long beforeMillis = System.currentTimeMillis();
         restore(called.toByteArray(), "x");
         Raft<String, Long, Journal> other = cluster.start("x");
         assertThat(other.id()).isEqualTo(3);
@@ -175,6 +176,12 @@ class StoppedMemberTest {
         assertThat(other.session(session.id(), 1).propose("one").join()).isEqualTo(1);
         Raft<String, Long, Journal> joined = cluster.start("y", builder -> builder.join(other.raftAddress()));
         assertThat(Cluster.lines(joined)).containsExactly("one", "two");
+        assertThat(joined.engine().directory().isRestored()).isTrue();
+        assertThat(rafts.get(2).engine().directory().isRestored()).isFalse();
+        assertThat(joined.status().term()).isGreaterThan(beforeMillis);
+        joined.snapshot().join();
+        cluster.stop("y");
+        assertThat(Cluster.lines(cluster.start("y"))).containsExactly("one", "two");
         // The first cluster goes on.
         assertThat(Cluster.lines(rafts.get(2))).containsExactly("one", "two", "three");
     }
@@ -247,6 +254,9 @@ class StoppedMemberTest {
         assertThatThrownBy(() -> restore(sound, "b")).hasMessageContaining("checksum");
         assertThatThrownBy(() -> StoppedMember.open(cluster.directory("b"))).hasMessageContaining("holds no member");
         assertThatThrownBy(() -> restore(sound, "a")).hasMessageContaining("restore into an empty directory");
+        assertThatThrownBy(() -> cluster.start("b")).hasMessageContaining("did not finish. Repeat it");
+        restore(backup.toByteArray(), "b");
+        assertThat(Cluster.lines(cluster.start("b"))).containsExactly("one", "two");
     }
 
     @Test

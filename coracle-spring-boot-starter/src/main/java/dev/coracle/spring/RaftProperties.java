@@ -31,6 +31,7 @@ import org.springframework.util.unit.DataSize;
  * @param replaces With coracle.join: id of a lost member whose place the new one takes.
  * @param learner With coracle.join: whether the new member gets the log and answers reads, but does not vote.
  * @param requireData Whether to refuse an empty data directory, which a volume that is not mounted looks like.
+ * @param ignoreCluster Releases a founder that stopped because another cluster called it: the id that the error names.
  * @param clusterName Name of the cluster, the same on all members. Default "default".
  * @param dialect Whose bytes a new cluster speaks: native, or raft-rs for clusters with members of raftify.
  * @param priority How much this member is to lead, compared with the others. Default 0.
@@ -69,6 +70,7 @@ record RaftProperties(
         @Nullable Long replaces,
         @DefaultValue("false") boolean learner,
         @DefaultValue("false") boolean requireData,
+        @Nullable String ignoreCluster,
         @Nullable String clusterName,
         @Nullable Dialect dialect,
         @Nullable Long priority,
@@ -124,6 +126,7 @@ record RaftProperties(
         applyMode(builder);
         set(id, builder::id);
         set(replaces, builder::replaces);
+        set(ignoreCluster, builder::ignoreCluster);
         set(clusterName, builder::clusterName);
         set(dialect, builder::dialect);
         set(priority, builder::priority);

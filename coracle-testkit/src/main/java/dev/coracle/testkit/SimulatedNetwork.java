@@ -620,7 +620,8 @@ final class SimulatedNetwork {
                     to,
                     advertised,
                     // What is still under way from an earlier run is on a stream that was let in then.
-                    process.hasEnded() ? List.of() : starts);
+                    process.hasEnded() ? List.of() : starts,
+                    binding.admission().clusterName());
             Verdict verdict = target.examine(handshake);
             if (verdict.isAccepted()) {
                 verdict = binding.admission().admitReceiver(target.binding.id(), target.binding.incarnation());
@@ -644,6 +645,8 @@ final class SimulatedNetwork {
             if (handshake.clusterId() != binding.clusterId()) {
                 if (handshake.receiver() == binding.id()) {
                     binding.listener().mistaken(handshake);
+                } else {
+                    binding.listener().misaddressed(handshake);
                 }
                 return Verdict.refused(RefusalCode.CLUSTER, "another cluster");
             }

@@ -89,6 +89,12 @@ final class MemberOptions {
     private boolean requireData;
 
     @Option(
+            names = "--ignore-cluster",
+            paramLabel = "ID",
+            description = "Releases a founder that stopped because another cluster called it; the error names the id.")
+    private @Nullable String ignoreCluster;
+
+    @Option(
             names = "--priority",
             paramLabel = "N",
             description = "How much this member is to lead, compared with the others; default: 0.")
@@ -262,6 +268,9 @@ final class MemberOptions {
             advertised = HostPort.parse("--advertise-addr", advertisedAddress).toString();
             builder.advertiseAddress(advertised);
         }
+        if (ignoreCluster != null) {
+            builder.ignoreCluster(ignoreCluster);
+        }
         if (replaces != null) {
             builder.replaces(replaces);
         }
@@ -311,6 +320,7 @@ final class MemberOptions {
             case "segmentBytes" -> "--segment-bytes";
             case "maxEntryBytes" -> "--max-entry-bytes";
             case "requestTimeout" -> "--request-timeout";
+            case "ignoreCluster" -> "--ignore-cluster";
             case "requireData" -> "--require-data";
             case "certificateRoles" -> "--cert-roles";
             case "tls" -> "--cert";

@@ -310,7 +310,7 @@ final class HarnessBugs {
                     "an older copy of a directory is let in",
                     COPIED,
                     "CopyCheck.java",
-                    "if (!starts.contains(last.start)) {",
+                    "if (!StartHistory.mayInclude(starts, last.start)) {",
                     "if (starts.isEmpty()) {"),
             new Mutant(
                     "a clone is let in beside its original",

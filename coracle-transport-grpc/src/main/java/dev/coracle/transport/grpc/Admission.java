@@ -8,6 +8,11 @@ public interface Admission {
     /** Lets everybody in whose handshake fits. */
     Admission OPEN = new Admission() {};
 
+    /** The name of this node's cluster, which it states in its own handshakes; by default empty, for none. */
+    default String clusterName() {
+        return "";
+    }
+
     /** A node opens a stream to this one. A place to compare its incarnation and its certificate with what is known. */
     default Verdict admit(Handshake handshake, Connection connection) {
         return Verdict.ACCEPTED;

@@ -19,7 +19,8 @@ import java.util.List;
  * @param incarnation the identity of the opener's data directory
  * @param receiver the id of the node that it wants
  * @param address where the opener listens, {@code host:port}; empty if it does not say
- * @param starts random ids of the last starts with the opener's data directory, the one at hand last; empty if it does not say
+ * @param starts ids of the last starts with the opener's data directory, the one at hand last; empty if it does not say
+ * @param clusterName the name of the opener's cluster; empty if it does not say
  */
 public record Handshake(
         int version,
@@ -29,7 +30,21 @@ public record Handshake(
         long incarnation,
         long receiver,
         String address,
-        List<Long> starts) {
+        List<Long> starts,
+        String clusterName) {
+    /** One without the name of the cluster. */
+    public Handshake(
+            int version,
+            long clusterId,
+            long group,
+            long node,
+            long incarnation,
+            long receiver,
+            String address,
+            List<Long> starts) {
+        this(version, clusterId, group, node, incarnation, receiver, address, starts, "");
+    }
+
     /** One that says nothing of starts. */
     public Handshake(
             int version, long clusterId, long group, long node, long incarnation, long receiver, String address) {
@@ -54,6 +69,7 @@ public record Handshake(
             out.uint64(7, handshake.receiver);
             out.string(8, handshake.address);
             out.uint64s(9, handshake.starts);
+            out.string(11, handshake.clusterName);
         }
 
         @Override
@@ -66,6 +82,7 @@ public record Handshake(
             long incarnation = 0;
             long receiver = 0;
             String address = "";
+            String clusterName = "";
             List<Long> starts = new ArrayList<>();
             for (int number = in.next(); number != 0; number = in.next()) {
                 switch (number) {
@@ -78,6 +95,7 @@ public record Handshake(
                     case 7 -> receiver = in.uint64("Handshake.receiver");
                     case 8 -> address = in.string("Handshake.address");
                     case 9 -> in.uint64s(starts, "Handshake.starts");
+                    case 11 -> clusterName = in.string("Handshake.cluster_name");
                     default -> in.skip();
                 }
             }
@@ -92,7 +110,8 @@ public record Handshake(
                     incarnation,
                     receiver,
                     address,
-                    List.copyOf(starts));
+                    List.copyOf(starts),
+                    clusterName);
         }
     };
 }

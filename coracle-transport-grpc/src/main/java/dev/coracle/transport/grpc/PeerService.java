@@ -69,6 +69,8 @@ final class PeerService {
         if (handshake.clusterId() != config.clusterId) {
             if (handshake.receiver() == config.id) {
                 config.listener.mistaken(handshake);
+            } else {
+                config.listener.misaddressed(handshake);
             }
             return differs(RefusalCode.CLUSTER, "cluster", config.clusterId, handshake.clusterId());
         }

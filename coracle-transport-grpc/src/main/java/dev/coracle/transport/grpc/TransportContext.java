@@ -143,7 +143,8 @@ final class TransportContext {
                 config.incarnation,
                 receiver,
                 address,
-                starts);
+                starts,
+                config.admission.clusterName());
     }
 
     /** Runs a task a little later. It must not throw: nobody would notice. */

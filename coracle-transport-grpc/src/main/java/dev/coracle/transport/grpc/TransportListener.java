@@ -19,6 +19,9 @@ public interface TransportListener {
     /** A node of another cluster calls this one as a member of its own, under this node's id. Called at each attempt. */
     default void mistaken(Handshake handshake) {}
 
+    /** As {@link #mistaken}, but the caller expects a member with another id at this address. */
+    default void misaddressed(Handshake handshake) {}
+
     /**
      * A peer refuses this node, or this node refuses what it found at the peer's address. Called once a change, not at
      * each attempt; the attempts go on. {@link RefusalCode#REMOVED} means that this node is no member any more.
