@@ -11,6 +11,9 @@ final class ElectionTimer {
     /** Invariant: in [minTicks, maxTicks), unless a test set it. */
     private int limitTicks;
 
+    /** What the driver adds to every limit. */
+    private long delayTicks;
+
     ElectionTimer(RaftConfig config) {
         electionTicks = config.electionTicks;
         minTicks = config.minElectionTicks;
@@ -36,7 +39,7 @@ final class ElectionTimer {
 
     /** Whether it is time to start an election. */
     boolean isOver() {
-        return elapsedTicks >= limitTicks;
+        return elapsedTicks - delayTicks >= limitTicks;
     }
 
     /**
@@ -49,6 +52,10 @@ final class ElectionTimer {
 
     int remainingLeaseTicks() {
         return electionTicks - elapsedTicks;
+    }
+
+    void setDelay(long ticks) {
+        delayTicks = ticks;
     }
 
     void setLimit(int ticks) {

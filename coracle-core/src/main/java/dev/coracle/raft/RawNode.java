@@ -97,6 +97,19 @@ public final class RawNode {
         return server.campaign();
     }
 
+    /**
+     * Makes this server wait longer than its election timeout before it starts an election, so that others come first. It
+     * votes as early as before. Default 0.
+     *
+     * @throws IllegalArgumentException if {@code ticks} is negative
+     */
+    public void setElectionDelay(long ticks) {
+        if (ticks < 0) {
+            throw new IllegalArgumentException("ticks: " + ticks + " must not be negative");
+        }
+        server.electionTimer.setDelay(ticks);
+    }
+
     /** Proposes data, and takes ownership of it. */
     public Proposal propose(byte[] data) {
         return propose(List.of(Entry.normal(data)));

@@ -7,6 +7,8 @@ import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A thread that runs one agent. Idle, it spins for a few microseconds and then sleeps until it is woken or its time is
@@ -28,6 +30,11 @@ public final class AgentRunner implements AutoCloseable {
 
     /** The longest of these sleeps: nobody wakes an agent when a full disk has room again. */
     private static final long MOST_IDLE_NANOS = 1_000_000_000;
+
+    /** How long closing waits for application code. */
+    private static final long PATIENCE_MILLIS = 5_000;
+
+    private static final Logger LOGGER = LoggerFactory.getLogger(RaftNode.class);
 
     /** Nobody owns the agent, and its thread sleeps. */
     private static final int ASLEEP = 0;
@@ -99,7 +106,7 @@ public final class AgentRunner implements AutoCloseable {
     /**
      * Starts a thread for each of a node's agents, named after node and agent. The loop's sleeps half a tick at most.
      *
-     * @return what stops the node, ends the threads, and waits for them
+     * @return what stops the node, ends the threads, and waits for them as {@link #close} does
      */
     public static AutoCloseable startAll(RaftNode node, NodeConfig config, Clock clock, Consumer<Throwable> onError) {
         List<AgentRunner> runners = new ArrayList<>();
@@ -114,7 +121,9 @@ public final class AgentRunner implements AutoCloseable {
             runners.forEach(AgentRunner::close);
             // What one agent handed to another that had ended already.
             for (Agent agent : node.agents()) {
-                agent.doWork(clock.nanoTime());
+                if (!(agent instanceof ApplicationAgent application && application.isAbandoned())) {
+                    agent.doWork(clock.nanoTime());
+                }
             }
         };
     }
@@ -233,7 +242,10 @@ public final class AgentRunner implements AutoCloseable {
         }
     }
 
-    /** Ends the thread after one more turn of its agent, and waits for it unless the agent itself calls. */
+    /**
+     * Ends the thread after one more turn of its agent, and waits for it unless the agent itself calls. For a node's applier and
+     * snapshot writer it waits five seconds at most: the thread is then left in the state machine, and ends when that returns.
+     */
     @Override
     public void close() {
         closed = true;
@@ -243,7 +255,15 @@ public final class AgentRunner implements AutoCloseable {
         boolean within = current.equals(thread) || current.equals(helper);
         while (!within && thread.isAlive()) {
             try {
-                thread.join();
+                thread.join(PATIENCE_MILLIS);
+                if (thread.isAlive() && agent instanceof ApplicationAgent application) {
+                    application.abandon();
+                    LOGGER.warn(
+                            "closing does not wait any longer for thread {}, which is at {}",
+                            thread.getName(),
+                            List.of(thread.getStackTrace()));
+                    break;
+                }
             } catch (InterruptedException e) {
                 interrupted = true;
             }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * The apply thread's work, and the only user of the state machine: entries, restores, reads and pins in the order in
  * which the loop queued them.
  */
-final class Applier extends NodeAgent {
+final class Applier extends ApplicationAgent {
     /** How much is done before the loop hears of it. */
     private static final int TURN_LIMIT = 64;
 
@@ -26,6 +26,7 @@ final class Applier extends NodeAgent {
     private final SpscAtomicArrayQueue<ApplyWork> work;
     private final SpscAtomicArrayQueue<ApplyWork> finished;
     private final Runnable wakeLoop;
+    private final ApplierActivity activity = new ApplierActivity();
 
     private long appliedIndex;
     private long appliedTerm;
@@ -51,6 +52,10 @@ final class Applier extends NodeAgent {
         this.wakeLoop = wakeLoop;
     }
 
+    ApplierActivity activity() {
+        return activity;
+    }
+
     @Override
     int turn(long nowNanos) throws StorageException {
         int count = 0;
@@ -59,7 +64,9 @@ final class Applier extends NodeAgent {
             if (next == null) {
                 break;
             }
+            activity.enter();
             perform(next);
+            activity.leave();
             Check.that(finished.offer(next), "more work came back than was handed out");
             if (next instanceof ApplyWork.Pin pin && pin.pinned != null && lifecycle.hasStopped()) {
                 // The loop may have looked for pinned states for the last time before this one came.
@@ -80,13 +87,21 @@ final class Applier extends NodeAgent {
             apply(entries);
         } else if (next instanceof ApplyWork.Reads reads) {
             for (Request.Read read : reads.reads()) {
+                begin(ApplierActivity.Step.READ, appliedIndex);
                 read.done(appliedIndex);
             }
         } else if (next instanceof ApplyWork.Restore restore) {
+            begin(ApplierActivity.Step.RESTORE, restore.snapshot().index());
             restore(restore.snapshot());
         } else if (next instanceof ApplyWork.Pin pin) {
+            begin(ApplierActivity.Step.PIN, appliedIndex);
             pin(pin);
         }
+    }
+
+    private void begin(ApplierActivity.Step step, long index) {
+        requireNotAbandoned();
+        activity.begin(step, index);
     }
 
     private void apply(ApplyWork.Entries batch) {
@@ -97,6 +112,7 @@ final class Applier extends NodeAgent {
         for (int i = 0; i < entries.size(); i++) {
             Entry entry = entries.get(i);
             Check.that(entry.index() == appliedIndex + 1, "entry %d comes after %d", entry.index(), appliedIndex);
+            begin(ApplierActivity.Step.APPLY, entry.index());
             if (entry.type() != EntryType.NORMAL) {
                 noteChange(entry.index(), batch.changes.get(change++));
             } else if (!entry.isEmpty()) {

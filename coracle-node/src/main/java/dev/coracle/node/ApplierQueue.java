@@ -18,6 +18,12 @@ final class ApplierQueue {
     /** What is behind the work that is out. */
     private final ArrayDeque<ApplyWork> backlog = new ArrayDeque<>();
 
+    /** How many pieces of the backlog change members. */
+    private int changes;
+
+    /** At which size the backlog is cleared of reads that have ended: they would pile up behind an applier that hangs. */
+    private int sweepSize = CAPACITY;
+
     /** The work that is out; at most {@link #CAPACITY}, so that the queues to and from the applier hold it. */
     private int outstanding;
 
@@ -44,16 +50,26 @@ final class ApplierQueue {
     /** Queues work behind all else. */
     void add(ApplyWork newWork) {
         backlog.add(newWork);
+        changes += changesMembers(newWork) ? 1 : 0;
+        if (backlog.size() >= sweepSize) {
+            backlog.removeIf(old -> old instanceof ApplyWork.Reads reads
+                    && reads.reads().stream().noneMatch(Request::isOpen));
+            sweepSize = CAPACITY + 2 * backlog.size();
+        }
+    }
+
+    /** Tells whether the applier has work that it has not finished. */
+    boolean isBusy() {
+        return outstanding > 0;
     }
 
     /** Tells whether members change by what waits to be handed over. */
     boolean changesMembers() {
-        for (ApplyWork waiting : backlog) {
-            if (waiting instanceof ApplyWork.Entries entries && !entries.changes.isEmpty()) {
-                return true;
-            }
-        }
-        return false;
+        return changes > 0;
+    }
+
+    private static boolean changesMembers(ApplyWork piece) {
+        return piece instanceof ApplyWork.Entries entries && !entries.changes.isEmpty();
     }
 
     /** Queues that the state is replaced by a durable snapshot's. */
@@ -66,7 +82,9 @@ final class ApplierQueue {
     void feed() {
         boolean fed = false;
         while (!backlog.isEmpty() && outstanding < CAPACITY) {
-            Check.that(work.offer(backlog.removeFirst()), "the applier's queue is full");
+            ApplyWork next = backlog.removeFirst();
+            changes -= changesMembers(next) ? 1 : 0;
+            Check.that(work.offer(next), "the applier's queue is full");
             outstanding++;
             fed = true;
         }

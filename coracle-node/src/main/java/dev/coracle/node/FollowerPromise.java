@@ -1,5 +1,6 @@
 package dev.coracle.node;
 
+import dev.coracle.raft.Bytes;
 import dev.coracle.raft.Message;
 import dev.coracle.raft.RawNode;
 
@@ -17,7 +18,7 @@ final class FollowerPromise {
     /** When a leader's message was last taken; before the start if the node is new and has promised nobody anything. */
     private long promisedAtTick;
 
-    /** @param isNew whether the node has never run before */
+    /** @param isNew whether the log has no hard state: then the node has confirmed no lease, see {@link #withheld} */
     FollowerPromise(NodeConfig config, RawNode raw, Lease lease, Ticks ticks, boolean isNew) {
         this.raw = raw;
         this.lease = lease;
@@ -50,6 +51,16 @@ final class FollowerPromise {
         if (lease.isPossible()) {
             ticks.forgetBefore(lease.now());
         }
+    }
+
+    /**
+     * A message of a node that has no durable hard state yet. After a crash that node would count as new and vote at once, so its
+     * answer to a heartbeat must not confirm a round on which a lease rests.
+     */
+    Message withheld(Message message) {
+        return lease.isPossible() && message instanceof Message.HeartbeatReply reply
+                ? new Message.HeartbeatReply(reply.from(), reply.to(), reply.term(), Bytes.EMPTY, reply.commit())
+                : message;
     }
 
     /** Whether a leader may count on this node's keeping its vote to itself, for all that it knows. */

@@ -1,19 +1,30 @@
 package dev.coracle.node;
 
+import dev.coracle.raft.Entry;
+import dev.coracle.raft.EntryType;
 import dev.coracle.raft.Message;
 import dev.coracle.raft.RawNode;
 import dev.coracle.raft.RoleName;
 import dev.coracle.raft.SoftState;
 import dev.coracle.raft.Status;
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** How a leader ceases to lead: because it is asked to hand over or to step down, or because its disk hangs. The loop's. */
+/** How a leader ceases to lead: because it is asked to hand over or to step down, or because it cannot serve. The loop's. */
 final class Handover {
     private static final Logger LOGGER = LoggerFactory.getLogger(RaftNode.class);
 
+    /** Election timeouts between two rounds of offers that nobody has taken. */
+    private static final int PAUSE_TIMEOUTS = 2;
+
     private final long id;
+    private final long pauseTicks;
+    private final Ticks ticks;
     private final RawNode raw;
     private final Standing standing;
     private final OutstandingWrites writes;
@@ -28,8 +39,25 @@ final class Handover {
     /** Whether leadership was handed on already because the disk hangs. */
     private boolean handedOn;
 
-    Handover(NodeConfig config, RawNode raw, Standing standing, OutstandingWrites writes, OpenRequests open) {
+    /** The voters that were offered leadership in this round, and when the next offer may be made. */
+    private final Set<Long> offered = new TreeSet<>();
+
+    private long nextOfferTick;
+    private boolean offering;
+
+    /** Whether the current fault was logged. */
+    private boolean logged;
+
+    Handover(
+            NodeConfig config,
+            RawNode raw,
+            Standing standing,
+            Ticks ticks,
+            OutstandingWrites writes,
+            OpenRequests open) {
         this.id = config.id;
+        this.pauseTicks = (long) PAUSE_TIMEOUTS * config.electionTicks;
+        this.ticks = ticks;
         this.raw = raw;
         this.standing = standing;
         this.writes = writes;
@@ -77,11 +105,13 @@ final class Handover {
         if (leaderNow == pending.target) {
             pending.done(leaderNow);
         } else if (leaderNow == id && raw.status().transferee() != pending.target) {
+resumeLeavingJoint();
             pending.fail(new Failure(
                     Failure.Kind.REFUSED_TRANSFER,
                     id,
                     "node " + Long.toUnsignedString(pending.target)
-                            + " is no voter, or did not take over within an election timeout"));
+                            + " is no voter, or did not take over within an election timeout: it may be down or behind, its disk full, or"
+                            + " its state machine stalled"));
         } else if (leaderNow != id && leaderNow != RawNode.NONE) {
             pending.fail(new Failure(Failure.Kind.REFUSED_TRANSFER, leaderNow, "another node was faster"));
         } else {
@@ -122,13 +152,7 @@ final class Handover {
         if (status.transferee() != RawNode.NONE) {
             return;
         }
-        Status.PeerProgress successor = null;
-        for (Status.PeerProgress peer : status.progress()) {
-            boolean votes = peer.id() != id && status.configuration().voters().contains(peer.id());
-            if (votes && (successor == null || isBetter(peer, successor))) {
-                successor = peer;
-            }
-        }
+        Status.PeerProgress successor = successor(status, List.of());
         if (successor == null) {
             return; // Nobody else can lead.
         }
@@ -143,6 +167,69 @@ final class Handover {
             handedOn = true;
             raw.transferLeader(successor.id());
         }
+    }
+
+    /**
+     * Offers leadership to one voter after the other while this leader has a fault; each has an election timeout to take it.
+     * If all decline, this node stays: an election would bring no better leader.
+     *
+     * @param fault why this node should not lead, or null
+     */
+    void offerLeadership(@Nullable String fault) {
+if (offering && raw.status().transferee() == RawNode.NONE) {
+offering = false;
+resumeLeavingJoint();
+}
+        if (fault == null || !standing.leads() || writes.diskHangs()) {
+            offered.clear();
+            logged = false;
+            return;
+        }
+        Status status = raw.status();
+        boolean free = status.softState().role() == RoleName.LEADER && status.transferee() == RawNode.NONE;
+        if (!free || ticks.now() < nextOfferTick) {
+            return;
+        }
+        Status.PeerProgress next = successor(status, offered);
+        if (next == null) {
+            offered.clear();
+            nextOfferTick = ticks.now() + pauseTicks;
+            return;
+        }
+        if (!logged) {
+            logged = true;
+            LOGGER.warn("node {} offers leadership to the other voters: {}", Long.toUnsignedString(id), fault);
+        }
+        offered.add(next.id());
+        offering = true;
+        raw.transferLeader(next.id());
+    }
+
+    /**
+     * During a transfer the core drops its own proposal to leave a joint configuration, and repeats it only when another entry
+     * is applied. After a failed transfer, an idle cluster needs that entry.
+     */
+    private void resumeLeavingJoint() {
+        if (standing.configuration().autoLeave()) {
+            raw.propose(List.of(new Entry(0, 0, EntryType.NORMAL, null)));
+        }
+    }
+
+    /** Tells whether an offer is open, during which the core takes no proposals. */
+    boolean isOffering() {
+        return offering;
+    }
+
+    /** The other voter that has most of the log, or null. */
+    private Status.@Nullable PeerProgress successor(Status status, Collection<Long> excluded) {
+        Status.PeerProgress best = null;
+        for (Status.PeerProgress peer : status.progress()) {
+            boolean votes = peer.id() != id && status.configuration().voters().contains(peer.id());
+            if (votes && !excluded.contains(peer.id()) && (best == null || isBetter(peer, best))) {
+                best = peer;
+            }
+        }
+        return best;
     }
 
     private static boolean isBetter(Status.PeerProgress peer, Status.PeerProgress other) {

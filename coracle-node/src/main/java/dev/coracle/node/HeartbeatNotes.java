@@ -35,4 +35,12 @@ public interface HeartbeatNotes {
 
     /** A note came. */
     void received(long from, byte[] note);
+
+    /**
+     * The highest index that the received notes show to be committed; 0 by default. A follower that awaits a snapshot learns
+     * only from this that it is behind, and so not ready.
+     */
+    default long knownCommit() {
+        return 0;
+    }
 }

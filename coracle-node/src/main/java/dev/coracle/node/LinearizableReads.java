@@ -163,6 +163,11 @@ final class LinearizableReads {
         }
     }
 
+    /** Forgets confirmed reads that have ended: an applier that hangs never reaches their index. */
+    void dropEnded() {
+        confirmedReads.removeIf(confirmed -> confirmed.reads().stream().noneMatch(Request::isOpen));
+    }
+
     /** Queues the reads whose index the applier will have reached when it comes to them. */
     void queueReached() {
         confirmedReads.removeIf(confirmed -> {

@@ -84,6 +84,11 @@ final class Loop extends NodeAgent {
     private final AwaitedIndexes awaitedIndexes;
     private final Handover handover;
 
+    private final Health health;
+    private final CommitWatch commitWatch;
+    private final Candidacy candidacy;
+    private final Readiness readiness;
+
     private volatile Runnable help = this::wake;
 
     /** The queues between the loop and the other agents, and how to wake those. */
@@ -111,6 +116,7 @@ final class Loop extends NodeAgent {
             Inbox inbox,
             RequestQueue requests,
             Channels channels,
+            ApplierActivity activity,
             Lifecycle lifecycle) {
         super("loop", lifecycle);
         HardState hardState = log.recoveredState();
@@ -147,7 +153,12 @@ final class Loop extends NodeAgent {
         this.proposer = new Proposer(config, raw, store, open, proposals);
         this.reads = new LinearizableReads(config, raw, standing, ticks, lease, applier, random);
         this.awaitedIndexes = new AwaitedIndexes(applier);
-        this.handover = new Handover(config, raw, standing, writes, open);
+        this.handover = new Handover(config, raw, standing, ticks, writes, open);
+
+        this.health = new Health(config, store, writes, applier, activity);
+        this.commitWatch = new CommitWatch(config, raw, standing, log);
+        this.candidacy = new Candidacy(config, raw, log, health);
+        this.readiness = new Readiness(config, standing, ticks, log, health);
         if (recovered.index() > 0) {
             applier.restore(recovered);
         }
@@ -207,6 +218,7 @@ final class Loop extends NodeAgent {
         }
         flush();
         open.endTurn(nowNanos);
+        readiness.update();
         standing.publish();
         return work;
     }
@@ -379,6 +391,9 @@ final class Loop extends NodeAgent {
         }
         for (int i = 0; i < due; i++) {
             ticks.pass();
+            health.tick();
+            commitWatch.tick();
+            candidacy.tick();
             if (standing.leads() || !writes.diskHangs()) {
                 // Else it would campaign, and could not make its vote durable.
                 raw.tick();
@@ -387,6 +402,9 @@ final class Loop extends NodeAgent {
         writes.addPostponed();
         handover.check();
         handover.leaveHangingDisk();
+        String fault = health.fault();
+        handover.offerLeadership(fault == null ? commitWatch.fault() : fault);
+        reads.dropEnded();
         return due;
     }
 
@@ -398,6 +416,7 @@ final class Loop extends NodeAgent {
         while (note != null) {
             count++;
             notes.received(note.getKey(), note.getValue());
+            standing.leaderCommitted(notes.knownCommit());
             note = inbox.pollNote();
         }
         while (count < TURN_LIMIT) {
@@ -429,10 +448,12 @@ final class Loop extends NodeAgent {
             if (!lost
                     && !proposesWhatSomeIgnore(message)
                     && !isAnsweredFromLease(message)
+                    && !candidacy.declines(message)
                     && !promise.forbidsVote(message)) {
-                raw.step(message);
+                raw.step(candidacy.incoming(message));
                 if (promise.hear(message)) {
                     heard = true;
+                    readiness.heard(message);
                     if (message instanceof Message.Append append) {
                         standing.leaderCommitted(append.commit());
                     }
@@ -534,6 +555,7 @@ final class Loop extends NodeAgent {
     }
 
     private NodeStatus status() {
+        String fault = health.fault();
         return new NodeStatus(
                 raw.status(),
                 log.firstIndex(),
@@ -544,7 +566,9 @@ final class Loop extends NodeAgent {
                 writes.count(),
                 store.syncs(),
                 standing.leaderCommit(),
-                proposals.size());
+                proposals.size(),
+                writes.hasRoom() ? readiness.obstacle(snapshots.newest().index()) : "its disk does not keep up",
+                fault == null ? List.of() : List.of(fault));
     }
 
     /**
@@ -564,7 +588,9 @@ final class Loop extends NodeAgent {
     }
 
     private int proposeWaiting() {
-        return proposer.proposeWaiting(standing.leader(), writes.hasRoomForEntries());
+        // Proposals wait for the outcome of an offer, unless a full disk refuses them anyway.
+        boolean held = handover.isOffering() && store.hasSpace();
+        return proposer.proposeWaiting(standing.leader(), writes.hasRoomForEntries() && !held);
     }
 
     private int startWaitingForLeader() {
@@ -765,7 +791,7 @@ final class Loop extends NodeAgent {
         if (older != null && !(message instanceof Message.Append)) {
             transport.send(group, older);
         }
-        transport.send(group, message);
+        transport.send(group, Candidacy.outgoing(writes.hasDurableState() ? message : promise.withheld(message)));
         sent = true;
         if (message instanceof Message.Heartbeat) {
             sendNote(message.to(), notes.forFollower(message.to()));

@@ -38,6 +38,9 @@ public final class NodeConfig implements Cloneable {
     long snapshotEntries = 50_000;
     long snapshotBytes = 64 << 20;
     int snapshotGrowthPercent = 50;
+    boolean snapshotEntriesGiven;
+    boolean snapshotBytesGiven;
+    boolean snapshotGrowthGiven;
     long snapshotIntervalNanos;
     int catchUpEntries = 5_000;
     long logCacheBytes = 32 << 20;
@@ -261,7 +264,10 @@ public final class NodeConfig implements Cloneable {
             return this;
         }
 
-        /** How much this node is to lead: see {@link dev.coracle.raft.RaftConfig.Builder#priority}. Default 0. */
+        /**
+         * How much this node is to lead: see {@link dev.coracle.raft.RaftConfig.Builder#priority}. It does not count in a
+         * transfer, against a log that ends in a later term, or while this node could not serve as a leader. Default 0.
+         */
         public Builder priority(long value) {
             config.priority = value;
             return this;
@@ -301,22 +307,26 @@ public final class NodeConfig implements Cloneable {
         /** After how many applied entries a snapshot is taken. Greater than 0, default 50,000. */
         public Builder snapshotEntries(long value) {
             config.snapshotEntries = value;
+            config.snapshotEntriesGiven = true;
             return this;
         }
 
         /** After how many bytes of applied entries a snapshot is taken. Greater than 0, default 64 MiB. */
         public Builder snapshotBytes(long value) {
             config.snapshotBytes = value;
+            config.snapshotBytesGiven = true;
             return this;
         }
 
         /**
          * By how much of what the last snapshot took, in percent, the log must have grown besides, once snapshots take
          * more than 4 MiB: or a growing state would be written again and again. A restart restores the snapshot and
-         * applies that much more. Not negative, default 50; with 0 the other limits alone decide.
+         * applies that much more. Not negative; with 0 the other limits alone decide. The default is 50, and does not apply
+         * to a {@link #snapshotEntries} or {@link #snapshotBytes} that is set.
          */
         public Builder snapshotGrowthPercent(int value) {
             config.snapshotGrowthPercent = value;
+            config.snapshotGrowthGiven = true;
             return this;
         }
 

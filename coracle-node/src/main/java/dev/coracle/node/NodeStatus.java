@@ -2,6 +2,7 @@ package dev.coracle.node;
 
 import dev.coracle.raft.SnapshotMetadata;
 import dev.coracle.raft.Status;
+import java.util.List;
 
 /**
  * What a node knows about itself, at one moment.
@@ -16,6 +17,9 @@ import dev.coracle.raft.Status;
  * @param syncs the number of syncs of the log since it was opened
  * @param leaderCommit the highest index that a leader has said to be committed; this node may lack entries up to there
  * @param pendingProposals the proposals and configuration changes made here whose entries are not committed yet
+ * @param unreadyReason why the node is not ready; empty if it knows a leader, awaits no snapshot, and stores and applies
+ *     committed entries within three election timeouts
+ * @param warnings what keeps the node from serving as a leader: its disk is full or hangs, or its state machine hangs
  */
 public record NodeStatus(
         Status raft,
@@ -27,7 +31,41 @@ public record NodeStatus(
         int outstandingWrites,
         long syncs,
         long leaderCommit,
-        int pendingProposals) {
+        int pendingProposals,
+        String unreadyReason,
+        List<String> warnings) {
+    /** Copies the list. */
+    public NodeStatus {
+        warnings = List.copyOf(warnings);
+    }
+
+    /** The status of a node that is ready and has no warnings. */
+    public NodeStatus(
+            Status raft,
+            long firstIndex,
+            long lastIndex,
+            SnapshotMetadata snapshot,
+            boolean snapshotting,
+            long openRequestBytes,
+            int outstandingWrites,
+            long syncs,
+            long leaderCommit,
+            int pendingProposals) {
+        this(
+                raft,
+                firstIndex,
+                lastIndex,
+                snapshot,
+                snapshotting,
+                openRequestBytes,
+                outstandingWrites,
+                syncs,
+                leaderCommit,
+                pendingProposals,
+                "",
+                List.of());
+    }
+
     /** The status of a node that has heard of no leader's commit index, and has no proposals. */
     public NodeStatus(
             Status raft,

@@ -40,11 +40,17 @@ final class OutstandingWrites {
     /** A commit index that is on the disk for certain. */
     private long durableCommit;
 
+    /** Whether a hard state was ever written, and whether one is durable: a restart then sees that the node has run. */
+    private boolean stateWritten;
+
+    private boolean stateDurable;
+
     /** When the disk last showed that it works: a write came back, or there was none to come back. */
     private long movedAtTick;
 
     OutstandingWrites(NodeConfig config, HardState recovered, long storedCommit, Loop.Channels channels, Ticks ticks) {
         this.state = recovered;
+        this.stateDurable = !recovered.isEmpty();
         this.durableCommit = storedCommit;
         // A commit index that recovery has raised must reach the disk before a snapshot or a configuration relies on
         // it.
@@ -73,6 +79,10 @@ final class OutstandingWrites {
     /** In ticks and not in time, since a process that was stopped says nothing about its disk. */
     boolean diskHangs() {
         return count > 0 && ticks.now() - movedAtTick > patienceTicks;
+    }
+
+    boolean hasDurableState() {
+        return stateDurable;
     }
 
     /** Postpones a write if that can be, which is as good as done then. */
@@ -162,6 +172,9 @@ final class OutstandingWrites {
             allDurable = !(done instanceof WriteWork.Append append)
                     || !append.message().responses().isEmpty()
                     || !append.message().snapshot().isEmpty();
+            stateWritten |= done instanceof WriteWork.Append append
+                    && !append.message().hardState().isEmpty();
+            stateDurable |= stateWritten && allDurable;
         }
         return done;
     }

@@ -100,7 +100,19 @@ public final class RaftNode implements AutoCloseable {
                 snapshotsWritten,
                 snapshotWriter::wake,
                 fetched);
-        loop = new Loop(config, raw, stored, log, codec, transport, random, inbox, requests, channels, lifecycle);
+        loop = new Loop(
+                config,
+                raw,
+                stored,
+                log,
+                codec,
+                transport,
+                random,
+                inbox,
+                requests,
+                channels,
+                applier.activity(),
+                lifecycle);
         inbox.onWork(loop::wake, loop::help);
         housekeeping = new Housekeeping(log.housekeeping(), lifecycle);
     }
@@ -278,7 +290,10 @@ public final class RaftNode implements AutoCloseable {
         submit(new Request.ReadAt(index, deadlineNanos, reply));
     }
 
-    /** Hands leadership to another voter (thesis §3.10). Done with its id once it leads. */
+    /**
+     * Hands leadership to another voter (thesis §3.10), whatever its priority. Done with its id once it leads. A voter whose
+     * disk is full or hangs, or whose state machine is stalled, does not take over.
+     */
     public void transferLeadership(long target, long deadlineNanos, Reply<Long> reply) {
         submit(new Request.Transfer(target, deadlineNanos, reply));
     }
@@ -350,6 +365,14 @@ public final class RaftNode implements AutoCloseable {
     /** Tells whether the node has stopped. */
     public boolean hasStopped() {
         return lifecycle.hasStopped();
+    }
+
+    /**
+     * Tells whether closing has left a thread in the state machine ({@link AgentRunner#close}). That state machine may still
+     * change, and must not be given to another node.
+     */
+    public boolean hasAbandonedStateMachine() {
+        return applier.isAbandoned() || snapshotWriter.isAbandoned();
     }
 
     /** What stopped the node, or null if nothing did or {@link #close}. */

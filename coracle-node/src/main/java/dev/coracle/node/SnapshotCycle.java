@@ -17,6 +17,11 @@ final class SnapshotCycle {
     private final long everyBytes;
     private final long everyNanos;
     private final int growthPercent;
+
+    /** Whether a limit counts however little the log has grown, because the application has set it. */
+    private final boolean exactEntries;
+
+    private final boolean exactBytes;
     private final long checkPauseNanos;
 
     /** Ascending by least index. Invariant: a request succeeds only with a recorded snapshot that covers that index. */
@@ -51,6 +56,8 @@ final class SnapshotCycle {
         everyBytes = config.snapshotBytes;
         everyNanos = config.snapshotIntervalNanos;
         growthPercent = config.snapshotGrowthPercent;
+        exactEntries = config.snapshotEntriesGiven && !config.snapshotGrowthGiven;
+        exactBytes = config.snapshotBytesGiven && !config.snapshotGrowthGiven;
         checkPauseNanos = config.electionTicks * config.tickNanos;
         newest = recovered;
     }
@@ -77,7 +84,8 @@ final class SnapshotCycle {
         }
         boolean wanted = demanded || unreadable;
         boolean late = everyNanos > 0 && entriesSince > 0 && nowNanos - sinceNanos >= everyNanos;
-        boolean much = hasGrown() && (entriesSince >= everyEntries || bytesSince >= everyBytes);
+        boolean much = (entriesSince >= everyEntries && (exactEntries || hasGrown()))
+                || (bytesSince >= everyBytes && (exactBytes || hasGrown()));
         return !underWay && (wanted || late || much);
     }
 

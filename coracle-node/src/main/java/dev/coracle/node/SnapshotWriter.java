@@ -10,7 +10,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Writes pinned states to the snapshot store, which may take long, verifies snapshots, and purges old ones. */
-final class SnapshotWriter extends NodeAgent {
+final class SnapshotWriter extends ApplicationAgent {
     private static final Logger LOGGER = LoggerFactory.getLogger(RaftNode.class);
 
     private final long group;
@@ -55,7 +55,10 @@ final class SnapshotWriter extends NodeAgent {
             report(new SnapshotWork.Verified(verify.snapshot(), isReadable(verify.snapshot())));
         } else if (next instanceof SnapshotWork.Purge purge) {
             long begin = clock.nanoTime();
-            store.purge(group, purge.newest(), kept);
+            synchronized (this) {
+                requireNotAbandoned();
+                store.purge(group, purge.newest(), kept);
+            }
             observer.onSnapshotsPurged(clock.nanoTime() - begin);
         }
         return 1;
@@ -92,7 +95,10 @@ final class SnapshotWriter extends NodeAgent {
             // Foreign code may have left the thread interrupted: that must not reach the store.
             Thread.interrupted();
             out.flush();
-            sink.commit();
+            synchronized (this) {
+                requireNotAbandoned();
+                sink.commit();
+            }
             failed = false;
             return new SnapshotWork.Written(pinned.metadata, out.bytes, null);
         } catch (IOException e) {
@@ -103,8 +109,8 @@ final class SnapshotWriter extends NodeAgent {
         }
     }
 
-    /** Counts what passes through. */
-    private static final class CountedOutput extends FilterOutputStream {
+    /** Counts what passes through, and lets nothing pass once the writer is abandoned. */
+    private final class CountedOutput extends FilterOutputStream {
         private long bytes;
 
         CountedOutput(OutputStream out) {
@@ -113,12 +119,14 @@ final class SnapshotWriter extends NodeAgent {
 
         @Override
         public void write(int value) throws IOException {
+            requireNotAbandoned();
             out.write(value);
             bytes++;
         }
 
         @Override
         public void write(byte[] source, int offset, int length) throws IOException {
+            requireNotAbandoned();
             out.write(source, offset, length);
             bytes += length;
         }

@@ -99,6 +99,10 @@ final class Standing {
         return Math.max(leaderCommit, commit);
     }
 
+    long applied() {
+        return applied;
+    }
+
     void appliedTo(long index) {
         applied = index;
     }

@@ -45,6 +45,26 @@ class SnapshotCycleTest {
     }
 
     @Test
+    void onlyDefaultLimitsWaitForTheLogToGrow() {
+        assertThat(entriesUntilDue(NodeConfig.builder().snapshotEntries(100))).isEqualTo(100);
+        assertThat(entriesUntilDue(NodeConfig.builder().snapshotEntries(50_000)))
+                .isEqualTo(50_000);
+        assertThat(entriesUntilDue(NodeConfig.builder().snapshotBytes(7 * ENTRY_BYTES)))
+                .isEqualTo(7);
+        assertThat(entriesUntilDue(NodeConfig.builder())).isEqualTo(500_000);
+    }
+
+    private static int entriesUntilDue(NodeConfig.Builder config) {
+        SnapshotCycle cycle = new SnapshotCycle(config.id(1).build(), SnapshotMetadata.EMPTY);
+        cycle.advanceTo(new SnapshotMetadata(1, 1, ConfState.EMPTY), 1_000_000L * ENTRY_BYTES);
+        int entries = 0;
+        for (; !cycle.isDue(0); entries++) {
+            cycle.count(ENTRY_BYTES);
+        }
+        return entries;
+    }
+
+    @Test
     void aSmallStateIsWrittenAsOftenAsTheEntriesSay() {
         SnapshotCycle cycle = cycle(50);
         cycle.advanceTo(new SnapshotMetadata(1, 1, ConfState.EMPTY), SnapshotCycle.SMALL_BYTES);

@@ -195,6 +195,11 @@ public final class SimCluster {
         member(id).diskStallsUntil = clock.nanoTime() + nanos;
     }
 
+    /** Lets a node's state machine stand still. */
+    public void stallApplier(long id, long nanos) {
+        member(id).applierStallsUntil = clock.nanoTime() + nanos;
+    }
+
     /** Lets a node's process stand still: messages arrive and wait. */
     public void pause(long id, long nanos) {
         member(id).pausedUntil = clock.nanoTime() + nanos;

@@ -247,10 +247,10 @@ class NodeTest {
     }
 
     @Test
-    void aLeaderWithAFullDiskRefusesProposalsAndStillLeads() {
+    void aLeaderWithAFullDiskRefusesProposalsAndStillLeadsIfNobodyHasRoom() {
         SimCluster cluster = cluster(1L, 2L, 3L);
         long leader = electLeader(cluster);
-        cluster.log(leader).setSpace(false);
+        cluster.ids().forEach(id -> cluster.log(id).setSpace(false));
         assertThat(awaitFailure(cluster, propose(cluster, leader)).kind()).isEqualTo(Failure.Kind.NO_SPACE);
         cluster.run(2 * SECOND);
         assertThat(cluster.leader()).isEqualTo(leader);

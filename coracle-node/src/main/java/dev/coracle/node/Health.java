@@ -1,0 +1,97 @@
+package dev.coracle.node;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Whether this node's disk and state machine let it serve as a leader. Counted in ticks, so a process that was paused does
+ * not blame them for more than an election timeout. The loop's.
+ *
+ * <p>Invariant: a node declines leadership sooner, and for longer, than it gives leadership up. A fault that all members
+ * share, such as a command that is slow everywhere, therefore causes no election.
+ */
+final class Health {
+    /** After how many election timeouts without progress the state machine counts as hanging. Half of that is a stall. */
+    static final int HANG_TIMEOUTS = 3;
+
+    /** For how many election timeouts after a stall the node still declines leadership. */
+    private static final int RECOVERY_TIMEOUTS = 2;
+
+    private static final String DISK_FULL = "its disk is nearly full";
+    private static final Logger LOGGER = LoggerFactory.getLogger(RaftNode.class);
+
+    private final String id;
+    private final long electionTicks;
+    private final LogStore store;
+    private final OutstandingWrites writes;
+    private final ApplierQueue applier;
+    private final ApplierActivity activity;
+
+    private long seenSteps;
+
+    /** For how long the applier has had work and begun no new step. */
+    private long stalledTicks;
+
+    private long recoveryTicksLeft;
+    private long fullTicks;
+
+    Health(
+            NodeConfig config,
+            LogStore store,
+            OutstandingWrites writes,
+            ApplierQueue applier,
+            ApplierActivity activity) {
+        this.id = Long.toUnsignedString(config.id);
+        this.electionTicks = config.electionTicks;
+        this.store = store;
+        this.writes = writes;
+        this.applier = applier;
+        this.activity = activity;
+    }
+
+    void tick() {
+        fullTicks = store.hasSpace() ? 0 : fullTicks + 1;
+        boolean hung = applierHangs();
+        long steps = activity.steps();
+        stalledTicks = applier.isBusy() && steps == seenSteps ? stalledTicks + 1 : 0;
+        seenSteps = steps;
+        boolean stalled = 2 * stalledTicks > HANG_TIMEOUTS * electionTicks;
+        recoveryTicksLeft = stalled ? RECOVERY_TIMEOUTS * electionTicks : Math.max(0, recoveryTicksLeft - 1);
+        if (applierHangs() && !hung) {
+            LOGGER.warn("node {}: {}{}", id, applierText(), activity.stack());
+        } else if (hung && !applierHangs()) {
+            LOGGER.info("node {}: its state machine continues", id);
+        }
+    }
+
+    private boolean applierHangs() {
+        return stalledTicks > HANG_TIMEOUTS * electionTicks;
+    }
+
+    private String applierText() {
+        return "its state machine hangs: it has been " + activity.describe() + " for " + stalledTicks / electionTicks
+                + " election timeouts";
+    }
+
+    /** Tells whether the node leaves leadership to others. */
+    boolean declinesLeadership() {
+        return recoveryTicksLeft > 0 || writes.diskHangs() || !store.hasSpace();
+    }
+
+    /** What hangs, or null if nothing does. */
+    @Nullable
+    String whatHangs() {
+        if (writes.diskHangs()) {
+            return "its disk hangs: no write has ended for two election timeouts";
+        }
+        return applierHangs() ? applierText() : null;
+    }
+
+    /** Why the node should not lead any longer, or null if it can. */
+    @Nullable
+    String fault() {
+        String hanging = whatHangs();
+        return hanging == null && fullTicks > electionTicks ? DISK_FULL : hanging;
+    }
+}

@@ -1,0 +1,91 @@
+package dev.coracle.node;
+
+import dev.coracle.raft.Message;
+
+/**
+ * Whether this node is ready for requests: it knows a leader, awaits no snapshot, and stores and applies in time what it
+ * hears to be committed. It follows one committed index at a time until that is applied. The loop's.
+ */
+final class Readiness {
+    private static final long NO_TARGET = -1;
+
+    private final long electionTicks;
+    private final Standing standing;
+    private final Ticks ticks;
+    private final StoredLog log;
+    private final Health health;
+
+    /**
+     * Whether the leader has had the chance to say what is committed. An append says it. A heartbeat says only what this node
+     * has, but its note has arrived by the time of the next one.
+     */
+    private boolean informed;
+
+    private boolean heardHeartbeat;
+
+    /** The index that is followed, since when, and where the log ended then. */
+    private long target = NO_TARGET;
+
+    private long targetTick;
+    private long lastIndexThen;
+
+    /** Whether the previous target was applied in time. A node that has been without a leader must prove that again. */
+    private boolean caughtUp;
+
+    Readiness(NodeConfig config, Standing standing, Ticks ticks, StoredLog log, Health health) {
+        this.electionTicks = config.electionTicks;
+        this.standing = standing;
+        this.ticks = ticks;
+        this.log = log;
+        this.health = health;
+    }
+
+    /** Notes a message of the current leader. */
+    void heard(Message message) {
+        informed |= heardHeartbeat || !(message instanceof Message.Heartbeat);
+        heardHeartbeat = true;
+    }
+
+    /** Called at the end of each turn. */
+    void update() {
+        if (!standing.knowsLeader()) {
+            informed = false;
+            heardHeartbeat = false;
+            caughtUp = false;
+            target = NO_TARGET;
+        } else if ((informed || standing.leads()) && standing.applied() >= target) {
+            caughtUp = standing.applied() >= standing.leaderCommit() || (target != NO_TARGET && !isOverdue());
+            target = standing.leaderCommit();
+            targetTick = ticks.now();
+            lastIndexThen = log.lastIndex();
+        }
+    }
+
+    private boolean isOverdue() {
+        // A node that needs a snapshot gets no entries at all.
+        boolean getsNothing = log.lastIndex() < target && log.lastIndex() == lastIndexThen;
+        return ticks.now() - targetTick > (getsNothing ? 1 : Health.HANG_TIMEOUTS) * electionTicks;
+    }
+
+    /** Why the node is not ready; empty if it is. */
+    String obstacle(long snapshotIndex) {
+        String hanging = health.whatHangs();
+        if (hanging != null) {
+            return hanging;
+        }
+        if (!standing.knowsLeader()) {
+            return "it knows no leader";
+        }
+        if (standing.applied() < snapshotIndex) {
+            return "it is restoring the snapshot at entry " + snapshotIndex;
+        }
+        if (caughtUp && !isOverdue()) {
+            return "";
+        }
+        if (target == NO_TARGET) {
+            return "it has not yet heard from the leader what is committed";
+        }
+        return "it is " + (standing.leaderCommit() - standing.applied()) + " entries behind"
+                + (log.lastIndex() < target ? ", and awaits them or a snapshot" : "");
+    }
+}

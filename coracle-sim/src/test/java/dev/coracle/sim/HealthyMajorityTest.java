@@ -1,0 +1,171 @@
+package dev.coracle.sim;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.coracle.node.Failure;
+import dev.coracle.node.NodeConfig;
+import dev.coracle.raft.Bytes;
+import dev.coracle.raft.ConfChangeSingle;
+import dev.coracle.raft.ConfChangeTransition;
+import dev.coracle.raft.ConfChangeType;
+import dev.coracle.raft.ConfChangeV2;
+import dev.coracle.raft.ConfState;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A healthy majority serves, whatever the other nodes suffer; a fault of all nodes causes no elections. */
+class HealthyMajorityTest {
+    enum Fault {
+        APPLY_HANGS,
+        DISK_FULL,
+        DISK_HANGS;
+
+        void hit(Nodes nodes, long id) {
+            switch (this) {
+                case APPLY_HANGS -> nodes.cluster.stallApplier(id, Nodes.FOREVER);
+                case DISK_FULL -> nodes.cluster.log(id).setSpace(false);
+                case DISK_HANGS -> nodes.cluster.stallDisk(id, Nodes.FOREVER);
+            }
+        }
+    }
+
+    private static NodeConfig.Builder priorityById(NodeConfig.Builder config) {
+        return config.priority(config.build().id());
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aLeaderHandsOverToAHealthyVoter(Fault fault) {
+        for (Fault second : Fault.values()) {
+            Nodes nodes = new Nodes(second.ordinal(), 5, HealthyMajorityTest::priorityById);
+            fault.hit(nodes, nodes.first);
+            second.hit(nodes, nodes.others.get(0));
+            Answer<Object> stuck = nodes.propose(nodes.first);
+
+            nodes.writeWithin(10);
+
+            assertThat(nodes.cluster.leader()).isIn(nodes.others.subList(1, 4));
+            assertThat(nodes.await(stuck).isDone()).isFalse();
+            assertThat(nodes.status(nodes.first).warnings()).hasSize(1);
+            assertThat(nodes.status(nodes.first).unreadyReason().isEmpty()).isEqualTo(fault == Fault.DISK_FULL);
+            assertThat(nodes.status(nodes.others.get(3)).unreadyReason()).isEmpty();
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"APPLY_HANGS", "DISK_FULL"})
+    void anUnhealthyVoterLeavesLeadershipToOthersDespiteItsPriority(Fault fault) {
+        Nodes nodes = new Nodes(1, 3, HealthyMajorityTest::priorityById);
+        long term = nodes.term();
+        fault.hit(nodes, nodes.others.get(1));
+        nodes.writeWithin(1);
+        nodes.run(2);
+
+        assertThat(nodes.transfer(nodes.others.get(1)).kind()).isEqualTo(Failure.Kind.REFUSED_TRANSFER);
+        nodes.cluster.crash(nodes.first);
+        nodes.writeWithin(4);
+
+        assertThat(nodes.cluster.leader()).isEqualTo(nodes.others.get(0));
+        assertThat(nodes.term()).isEqualTo(term + 1);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"APPLY_HANGS", "DISK_FULL"})
+    void anUnhealthyVoterWithTheNewestLogLeadsAndHandsOver(Fault fault) {
+        Nodes nodes = new Nodes(3);
+        nodes.cluster.crash(nodes.others.get(0));
+        fault.hit(nodes, nodes.others.get(1));
+        nodes.writeWithin(1);
+        nodes.run(2);
+        nodes.cluster.crash(nodes.first);
+        nodes.cluster.restart(nodes.others.get(0));
+
+        nodes.writeWithin(10);
+
+        assertThat(nodes.cluster.leader()).isEqualTo(nodes.others.get(0));
+    }
+
+    @Test
+    void aLeaderWhoseQuorumRestsOnAHangingDiskHandsOver() {
+        Nodes nodes = new Nodes(5);
+        Fault.DISK_HANGS.hit(nodes, nodes.others.get(0));
+        nodes.cluster.network().cutLink(nodes.others.get(1), nodes.first);
+        nodes.cluster.network().cutLink(nodes.first, nodes.others.get(2));
+
+        nodes.writeWithin(10);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3, 4, 5, 7, 12})
+    void commandsThatAreSlowEverywhereCauseNoElection(int timeouts) {
+        Nodes nodes = new Nodes(3);
+        long term = nodes.term();
+        for (int i = 0; i < 4; i++) {
+            nodes.cluster.stallApplier(nodes.first, timeouts * Nodes.TIMEOUT + Nodes.TIMEOUT / 2);
+            nodes.others.forEach(id -> nodes.cluster.stallApplier(id, timeouts * Nodes.TIMEOUT));
+            assertThat(nodes.await(nodes.propose(nodes.first)).failure()).isNull();
+        }
+        assertThat(nodes.term()).isEqualTo(term);
+    }
+
+    @Test
+    void disksThatAreFullEverywhereCauseNoElectionUntilOneHasRoom() {
+        Nodes nodes = new Nodes(3);
+        long term = nodes.term();
+        nodes.cluster.ids().forEach(id -> Fault.DISK_FULL.hit(nodes, id));
+        for (int i = 0; i < 20; i++) {
+            nodes.run(1);
+            assertThat(nodes.await(nodes.propose(nodes.first)).kind()).isEqualTo(Failure.Kind.NO_SPACE);
+        }
+        assertThat(nodes.term()).isEqualTo(term);
+
+        nodes.cluster.log(nodes.others.get(1)).setSpace(true);
+        nodes.writeWithin(6);
+    }
+
+    @Test
+    void aJointConfigurationIsLeftAfterAnOfferThatNobodyTook() {
+        Nodes nodes = new Nodes(3);
+        nodes.cluster.ids().forEach(id -> nodes.cluster.stallApplier(id, 7 * Nodes.TIMEOUT / 2));
+        ConfChangeV2 change = new ConfChangeV2(
+                ConfChangeTransition.JOINT_IMPLICIT,
+                List.of(new ConfChangeSingle(ConfChangeType.ADD_LEARNER_NODE, 4)),
+                Bytes.EMPTY);
+        nodes.cluster.node(nodes.first).changeConfiguration(change, nodes.deadline(), new Answer<>());
+
+        nodes.run(6);
+
+        ConfState configuration = nodes.cluster.node(nodes.first).view().configuration();
+        assertThat(configuration.learners()).containsExactly(4L);
+        assertThat(configuration.isJoint()).isFalse();
+    }
+
+    @Test
+    void aTransferToTheLowestPriorityTakesOneElection() {
+        Nodes nodes = new Nodes(1, 3, HealthyMajorityTest::priorityById);
+        long term = nodes.term();
+
+        assertThat(nodes.transfer(1).result()).isEqualTo(1);
+        assertThat(nodes.term()).isEqualTo(term + 1);
+    }
+
+    @Test
+    void aHighPriorityWithALongOutdatedLogBlocksNoElection() {
+        Nodes nodes = new Nodes(1, 3, HealthyMajorityTest::priorityById);
+        nodes.transfer(3);
+        nodes.writeWithin(1);
+        nodes.cluster.network().isolate(3);
+        for (int i = 0; i < 50; i++) {
+            nodes.propose(3);
+        }
+        nodes.writeWithin(10);
+        nodes.cluster.crash(nodes.cluster.leader());
+        nodes.run(1);
+        nodes.cluster.network().heal();
+
+        nodes.writeWithin(10);
+    }
+}
