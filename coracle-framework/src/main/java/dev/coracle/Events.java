@@ -67,6 +67,7 @@ final class Events {
                 elections,
                 leaderChanges,
                 failed,
-                failedReads.get());
+                failedReads.get(),
+                status.unreadyReason());
     }
 }

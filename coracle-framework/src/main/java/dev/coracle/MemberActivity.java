@@ -16,6 +16,7 @@ import java.util.Map;
  * @param failedCommands how many commands of this member's application have failed, by what happened; what has not happened
  *     is missing
  * @param failedReads how many reads of this member's application have failed, those whose query threw excepted
+ * @param unreadyReason why the member is not {@linkplain RaftStatus#isReady ready}; empty if it is
  */
 public record MemberActivity(
         long leaderCommit,
@@ -25,12 +26,35 @@ public record MemberActivity(
         long elections,
         long leaderChanges,
         Map<RaftException.Kind, Long> failedCommands,
-        long failedReads) {
+        long failedReads,
+        String unreadyReason) {
     /** That of a member to which nothing has happened. */
     static final MemberActivity NONE = new MemberActivity(0, 0, 0, 0, 0, 0, Map.of(), 0);
 
     /** Copies the map. */
     public MemberActivity {
         failedCommands = Map.copyOf(failedCommands);
+    }
+
+    /** The activity of a member that is ready. */
+    public MemberActivity(
+            long leaderCommit,
+            int pendingProposals,
+            long openRequestBytes,
+            int outstandingWrites,
+            long elections,
+            long leaderChanges,
+            Map<RaftException.Kind, Long> failedCommands,
+            long failedReads) {
+        this(
+                leaderCommit,
+                pendingProposals,
+                openRequestBytes,
+                outstandingWrites,
+                elections,
+                leaderChanges,
+                failedCommands,
+                failedReads,
+                "");
     }
 }

@@ -119,6 +119,14 @@ public record RaftStatus(
                 List.of());
     }
 
+    /**
+     * Tells whether the member is ready for requests: it knows a leader, awaits no snapshot, and stores and applies committed
+     * entries within three election timeouts. If not, {@link MemberActivity#unreadyReason} says why.
+     */
+    public boolean isReady() {
+        return leader != 0 && activity.unreadyReason().isEmpty();
+    }
+
     /** The JSON that raftify's DebugNode answers. */
     public String toJson() {
         return StatusJson.of(this);

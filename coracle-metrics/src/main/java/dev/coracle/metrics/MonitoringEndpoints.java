@@ -15,7 +15,7 @@ import java.util.function.Supplier;
  * <tr><th>path</th><th>answer</th></tr>
  * <tr><td>{@value #METRICS}</td><td>all metrics of the registry in Prometheus' text format</td></tr>
  * <tr><td>{@value #LIVE}</td><td>200 until the member has stopped, then 503: the process should be started again</td></tr>
- * <tr><td>{@value #READY}</td><td>200 while the member knows a leader and is not far behind it, otherwise 503: requests
+ * <tr><td>{@value #READY}</td><td>200 while the member is {@linkplain RaftStatus#isReady ready}, otherwise 503: requests
  *     should go to other members</td></tr>
  * </table>
  *
@@ -39,7 +39,7 @@ public final class MonitoringEndpoints {
     /** All paths. */
     public static final List<String> PATHS = List.of(METRICS, LIVE, READY);
 
-    /** How far behind a member may be by default, in entries: less than a second of a busy cluster. */
+    /** A usual value for {@code maxLag}, in entries. It counts only where it is passed to the constructor. */
     public static final long DEFAULT_MAX_LAG = 10_000;
 
     private static final String TEXT = "text/plain; charset=utf-8";
@@ -59,16 +59,16 @@ public final class MonitoringEndpoints {
     private final LatestStatus status;
 
     /**
-     * Endpoints with {@link #DEFAULT_MAX_LAG}.
+     * Endpoints whose readiness is that of {@link RaftStatus#isReady}.
      *
      * @param metrics gives all metrics in Prometheus' text format, version 0.0.4
      */
     public MonitoringEndpoints(Raft<?, ?, ?> raft, Supplier<String> metrics) {
-        this(raft, metrics, DEFAULT_MAX_LAG);
+        this(raft, metrics, Long.MAX_VALUE);
     }
 
     /**
-     * Endpoints of a member that counts as ready until it is a given number of entries behind.
+     * Endpoints of a member that is also not ready while it is more than a given number of entries behind.
      *
      * @param metrics gives all metrics in Prometheus' text format, version 0.0.4
      * @param maxLag how many committed entries a member that is ready may not have applied yet; not negative
@@ -109,9 +109,12 @@ public final class MonitoringEndpoints {
             return text(503, "the member knows no leader");
         }
         long lag = LatestStatus.lag(now);
-        return lag > maxLag
-                ? text(503, "the member is " + lag + " entries behind, and ready from " + maxLag + " on")
-                : text(200, "the member is ready");
+        if (lag > maxLag) {
+            return text(503, "the member is " + lag + " entries behind, and ready from " + maxLag + " on");
+        }
+        return now.isReady()
+                ? text(200, "the member is ready")
+                : text(503, "the member is not ready: " + now.activity().unreadyReason());
     }
 
     private static Response text(int status, String text) {

@@ -105,7 +105,7 @@ final class Handover {
         if (leaderNow == pending.target) {
             pending.done(leaderNow);
         } else if (leaderNow == id && raw.status().transferee() != pending.target) {
-resumeLeavingJoint();
+            resumeLeavingJoint();
             pending.fail(new Failure(
                     Failure.Kind.REFUSED_TRANSFER,
                     id,
@@ -176,10 +176,10 @@ resumeLeavingJoint();
      * @param fault why this node should not lead, or null
      */
     void offerLeadership(@Nullable String fault) {
-if (offering && raw.status().transferee() == RawNode.NONE) {
-offering = false;
-resumeLeavingJoint();
-}
+        if (offering && raw.status().transferee() == RawNode.NONE) {
+            offering = false;
+            resumeLeavingJoint();
+        }
         if (fault == null || !standing.leads() || writes.diskHangs()) {
             offered.clear();
             logged = false;

@@ -3,6 +3,7 @@ package dev.coracle.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.node.Failure;
+import dev.coracle.node.HeartbeatNotes;
 import dev.coracle.node.NodeConfig;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.ConfChangeSingle;
@@ -141,6 +142,49 @@ class HealthyMajorityTest {
         ConfState configuration = nodes.cluster.node(nodes.first).view().configuration();
         assertThat(configuration.learners()).containsExactly(4L);
         assertThat(configuration.isJoint()).isFalse();
+    }
+
+    @Test
+    void aFollowerIsNotReadyWhileItAwaitsASnapshot() {
+        HeartbeatNotes notes = new HeartbeatNotes() {
+            private long commit;
+
+            @Override
+            public byte[] forFollower(long follower) {
+                return null;
+            }
+
+            @Override
+            public byte[] forLeader(long leader) {
+                return null;
+            }
+
+            @Override
+            public void received(long from, byte[] note) {
+                commit = note[0];
+            }
+
+            @Override
+            public long knownCommit() {
+                return commit;
+            }
+        };
+        Nodes nodes = new Nodes(1, 3, config -> config.catchUpEntries(0).heartbeatNotes(notes));
+        long away = nodes.others.get(0);
+        nodes.cluster.crash(away);
+        nodes.writeWithin(1);
+        long index = nodes.await(nodes.snapshot(nodes.first)).result().index();
+        nodes.cluster.snapshots(away).setFull(true);
+        nodes.cluster.restart(away);
+        nodes.cluster.node(away).inbound().offerNote(0, nodes.first, new byte[] {(byte) index});
+
+        for (int i = 0; i < 200; i++) {
+            assertThat(nodes.status(away).unreadyReason()).isNotEmpty();
+        }
+        assertThat(nodes.status(away).unreadyReason()).contains("awaits them or a snapshot");
+        nodes.cluster.snapshots(away).setFull(false);
+        nodes.run(1);
+        assertThat(nodes.status(away).unreadyReason()).isEmpty();
     }
 
     @Test
