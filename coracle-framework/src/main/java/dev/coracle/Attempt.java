@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * ended. Each of them ends in a call of {@link #done}, {@link #failed} or {@link #wake}. Every failure reaches the caller
  * through {@link #end}.
  */
-final class Attempt<T extends @Nullable Object> implements SessionReply<T> {
+final class Attempt<T extends @Nullable Object> implements SessionReply<T>, Overruns.Request {
     private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final long LONGEST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
 
@@ -83,7 +83,8 @@ final class Attempt<T extends @Nullable Object> implements SessionReply<T> {
     }
 
     /** When all tries must end. */
-    long deadlineNanos() {
+    @Override
+    public long deadlineNanos() {
         return deadlineNanos;
     }
 
@@ -95,16 +96,18 @@ final class Attempt<T extends @Nullable Object> implements SessionReply<T> {
     /** Takes the answer of the member that was asked. */
     void answered(byte[] answer, long leader) {
         Wire.Answer<T> read;
+        route.overruns().enter(this);
         try {
             read = Wire.read(answer, task);
         } catch (Throwable e) {
-            // An error of the codec, too: nobody else would end the request.
-            end(
-                    new Failure(
-                            Failure.Kind.UNKNOWN,
-                            leader,
-                            "it was done, and what came of it cannot be read: " + ApplicationCode.describe(e)),
-                    false);
+            // Also an error of the codec: nobody else would end the request.
+            if (route.overruns().exit(this)) {
+                String text = "it was done, and what came of it cannot be read: " + ApplicationCode.describe(e);
+                end(new Failure(Failure.Kind.UNKNOWN, leader, text), false);
+            }
+            return;
+        }
+        if (!route.overruns().exit(this)) {
             return;
         }
         Failure failure = read.failure();
@@ -115,6 +118,11 @@ final class Attempt<T extends @Nullable Object> implements SessionReply<T> {
         } else {
             failed(failure);
         }
+    }
+
+    @Override
+    public void overran() {
+        end(new Failure(Failure.Kind.TIMED_OUT, RawNode.NONE, "the codec has not decoded the result in time"), false);
     }
 
     @Override

@@ -74,6 +74,7 @@ final class ClientRoute extends Route {
     void close() {
         closed = true;
         parked().forEach(attempt -> attempt.stop(notRunning()));
+        overruns().check();
         worker.close();
         caller.close();
     }

@@ -4,10 +4,10 @@ import dev.coracle.raft.RawNode;
 import org.jspecify.annotations.Nullable;
 
 /** Where the requests of processes go that are no members. */
-record ClientSide(ClientRoute route, Answers answers, World.Threads threads) implements Requests.Side {
+record ClientSide(ClientRoute route, Answers answers) implements Requests.Side {
     @Override
     public <T extends @Nullable Object> Promise<T> newPromise() {
-        return new Promise<>(answers, threads::beforeWait);
+        return answers.newPromise();
     }
 
     @Override

@@ -15,6 +15,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /** Takes care of a running cluster from a process that is no member, whatever application it runs. */
@@ -28,6 +29,7 @@ public final class ClusterClient implements AutoCloseable {
     public static final class Builder {
         private final List<String> addresses = new ArrayList<>();
         private @Nullable ChannelCredentials credentials;
+        private @Nullable Executor callbackExecutor;
         private Duration requestTimeout = Duration.ofSeconds(10);
 
         private Builder() {}
@@ -60,6 +62,12 @@ public final class ClusterClient implements AutoCloseable {
                 throw new IllegalArgumentException("requestTimeout: " + value + " must be greater than 0");
             }
             requestTimeout = value;
+            return this;
+        }
+
+        /** Where the callbacks of futures run, as {@link RaftBuilder#callbackExecutor}. By default on Coracle's own threads. */
+        public Builder callbackExecutor(Executor value) {
+            callbackExecutor = Objects.requireNonNull(value, "callbackExecutor");
             return this;
         }
 
@@ -105,8 +113,7 @@ public final class ClusterClient implements AutoCloseable {
                 MOST_PENDING_BYTES,
                 builder.requestTimeout,
                 setting -> setting);
-        requests = new Requests<>(
-                terms, new ClientSide(route, new Answers(world.threads().dependents()), world.threads()));
+        requests = new Requests<>(terms, new ClientSide(route, new Answers(world.threads(), builder.callbackExecutor)));
     }
 
     /** Begins to configure a client. */

@@ -48,7 +48,12 @@ final class Engine<C, R extends @Nullable Object, S extends StateMachine<C, R>>
     private final MachineUse<C, R> machine;
     private final Replica<C, R> replica;
     private final Answers answers;
-    private final Promise<StopReason> stopped;
+    private final RequestTimer timer;
+
+    /** Has no callbacks of the application, so that {@link #awaitStopped} waits for none. */
+    private final CompletableFuture<StopReason> stopped = new CompletableFuture<>();
+
+    private final StopFuture stoppedForApplication;
     private final AtomicReference<@Nullable StopReason> reason = new AtomicReference<>();
     private final MemberRoute route = new MemberRoute(this);
 
@@ -94,10 +99,12 @@ final class Engine<C, R extends @Nullable Object, S extends StateMachine<C, R>>
         this.machine = new MachineUse<>(settings.machine, settings.applied);
         this.secondCluster = new SecondCluster(settings, directory, world.clock(), this::wasAlwaysAlone, this::stop);
         this.requests = new MemberRequests(this, world.disk());
-        this.answers = new Answers(world.threads().dependents());
-        this.stopped = newPromise();
+        this.answers = new Answers(world.threads(), settings.callbackExecutor);
+        this.stoppedForApplication = new StopFuture(answers);
+        this.timer = new RequestTimer(
+                world.threads().worker("coracle-timer-" + directory.path().getFileName(), this::onFailure));
         this.worker =
-                world.threads().worker("coracle-worker-" + directory.path().getFileName());
+                world.threads().worker("coracle-worker-" + directory.path().getFileName(), this::onFailure);
         this.backups = new BackupSender(
                 this,
                 world.threads().worker("coracle-backup-" + directory.path().getFileName()));
@@ -221,6 +228,10 @@ final class Engine<C, R extends @Nullable Object, S extends StateMachine<C, R>>
         return directory;
     }
 
+    RequestTimer timer() {
+        return timer;
+    }
+
     World.Worker worker() {
         return worker;
     }
@@ -263,7 +274,7 @@ final class Engine<C, R extends @Nullable Object, S extends StateMachine<C, R>>
 
     @Override
     public <T extends @Nullable Object> Promise<T> newPromise() {
-        return new Promise<>(answers, world.threads()::beforeWait);
+        return answers.newPromise();
     }
 
     Network network() {
@@ -599,7 +610,7 @@ final class Engine<C, R extends @Nullable Object, S extends StateMachine<C, R>>
                     @Override
                     public void done(Done done) {
                         worker.execute(() -> removed("its removal was acknowledged"));
-                        var unused = stopped.thenAccept(why -> reply.done(Done.DONE));
+                        answerWhenDown(deadlineNanos, reply);
                     }
 
                     @Override
@@ -607,7 +618,7 @@ final class Engine<C, R extends @Nullable Object, S extends StateMachine<C, R>>
                         StopReason why = reason.get();
                         if (why != null && why.kind() == StopReason.Kind.LEFT) {
                             // Its own log was faster than the answer.
-                            var unused = stopped.thenAccept(same -> reply.done(Done.DONE));
+                            answerWhenDown(deadlineNanos, reply);
                         } else {
                             leaving = false;
                             reply.failed(failure);
@@ -615,6 +626,27 @@ final class Engine<C, R extends @Nullable Object, S extends StateMachine<C, R>>
                     }
                 })
                 .begin();
+    }
+
+    /** Answers when this member, which is removed, is down; at the deadline if its disk or its state machine delays that. */
+    private void answerWhenDown(long deadlineNanos, Reply<Done> reply) {
+        CompletableFuture<Boolean> down = stopped.thenApply(why -> true);
+        timer.schedule(
+                () -> {
+                    // The timer is closed, which runs this early, only a moment before the member is down.
+                    if (!timer.isClosed()) {
+                        down.complete(false);
+                    }
+                },
+                Math.max(0, deadlineNanos - nanoTime()));
+        var unused = down.thenAccept(inTime -> {
+            if (inTime) {
+                reply.done(Done.DONE);
+            } else {
+                reply.failed(new Failure(
+                        Failure.Kind.TIMED_OUT, RawNode.NONE, Member.nameOf(id) + " is removed, but is not down yet"));
+            }
+        });
     }
 
     /** Marks the directory and stops, now that this node is no member any more. The worker's. */
@@ -650,6 +682,10 @@ final class Engine<C, R extends @Nullable Object, S extends StateMachine<C, R>>
 
     CompletableFuture<StopReason> stopped() {
         return stopped;
+    }
+
+    CompletableFuture<StopReason> stoppedForApplication() {
+        return stoppedForApplication;
     }
 
     /** Waits for the end: files are open until then. */
@@ -706,9 +742,20 @@ final class Engine<C, R extends @Nullable Object, S extends StateMachine<C, R>>
         } finally {
             // Whatever failed before: as long as it is locked, no other node of this process can have it.
             directory.close();
-            // On this thread, which has nothing else to do: to hand it over takes memory, and there may be none.
+            closeQuietly(timer, why);
+            reportEnd(why);
+        }
+    }
+
+    private void reportEnd(StopReason why) {
+        stoppedForApplication.publish(why);
+        try {
             stopped.complete(why);
             listeners.changed();
+        } finally {
+            // Last, since callbacks may block. On this thread, since handing them over takes memory, and there may be
+            // none.
+            stoppedForApplication.settle();
         }
     }
 

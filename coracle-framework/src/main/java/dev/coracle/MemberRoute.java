@@ -26,7 +26,7 @@ final class MemberRoute extends Route {
 
     @Override
     void schedule(Runnable task, long delayNanos) {
-        engine.schedule(task, delayNanos);
+        engine.timer().schedule(task, delayNanos);
     }
 
     @Override

@@ -2,257 +2,314 @@ package dev.coracle;
 
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
+import java.util.Objects;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ForkJoinWorkerThread;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A future that no thread of a node completes, since what depends on a future runs on the thread that completes it. The
- * node's thread publishes the answer, and wakes the thread that waits for it, which completes the future itself; if none
- * waits, {@link Answers} have it completed on an executor.
+ * A future whose outcome is visible before its callbacks run. Completing a {@link CompletableFuture} runs its callbacks, which
+ * neither a node's thread nor a thread that only waits or polls may do. So there are two steps: the node's thread <em>publishes</em>
+ * the outcome, which all methods that wait or poll see at once, and {@link Answers} later <em>settles</em> the future. A future
+ * without callbacks is settled by the first thread that looks at it.
  *
- * <p>A thread that begins or ceases to wait and the node's thread meet like this: the one says that it waits, or does not
- * any more, and looks for an answer afterwards; the other publishes the answer and looks for a waiting thread afterwards. One
- * of the two sees the other.
+ * <p>A thread that starts or stops waiting announces that and then looks for an outcome; the node's thread publishes the outcome
+ * and then looks for waiting threads. At least one of them sees the other.
  */
-final class Promise<T extends @Nullable Object> extends CompletableFuture<T> {
+class Promise<T extends @Nullable Object> extends CompletableFuture<T> {
+    private static final VarHandle OUTCOME;
     private static final VarHandle WAITER;
+    private static final VarHandle OTHERS;
+
+    private static final Object NULL = new Object();
+    private static final long FOREVER = Long.MAX_VALUE;
 
     static {
         try {
-            WAITER = MethodHandles.lookup().findVarHandle(Promise.class, "waiter", Thread.class);
+            MethodHandles.Lookup lookup = MethodHandles.lookup();
+            OUTCOME = lookup.findVarHandle(Promise.class, "outcome", Object.class);
+            WAITER = lookup.findVarHandle(Promise.class, "waiter", Thread.class);
+            OTHERS = lookup.findVarHandle(Promise.class, "others", CountDownLatch.class);
         } catch (ReflectiveOperationException e) {
             throw new ExceptionInInitializerError(e);
         }
-        // The JVM links what runs dependents at its first use, which takes memory. A member that runs out of memory
-        // must find that done, or nobody would hear of its end.
-        CompletableFuture<Boolean> first = new CompletableFuture<>();
-        var unused = first.thenAccept(done -> {});
-        first.complete(true);
     }
 
-    private final Answers answers;
-    private final Consumer<CompletableFuture<?>> beforeWait;
-    private volatile boolean answered;
-    private @Nullable T value;
-    private @Nullable Throwable failure;
+    private record Failed(Throwable cause) {}
 
-    /** The first of those who wait; the others wait as dependents. */
+    private final Answers answers;
+
+    /** The value, {@link #NULL} or a {@link Failed}; null until it is published. Set once. */
+    private volatile @Nullable Object outcome;
+
+    /** The first thread that waits, which needs no allocation. It has the future settled when it stops waiting. */
     private volatile @Nullable Thread waiter;
 
-    /** The promise that was answered before. Of {@link Answers}. */
+    /** Releases all other waiting threads. Created by the first of them. */
+    private volatile @Nullable CountDownLatch others;
+
+    /** The promise that was answered before. Belongs to {@link Answers}. */
     @Nullable
     Promise<?> before;
 
-    /**
-     * @param answers completes the future if no thread waits for it
-     * @param beforeWait hears of this future, or one that depends on it, from each thread that is about to wait for it
-     */
-    Promise(Answers answers, Consumer<CompletableFuture<?>> beforeWait) {
+    Promise(Answers answers) {
         this.answers = answers;
-        this.beforeWait = beforeWait;
     }
 
-    /** One by itself, for which nothing has to be done before somebody waits. */
-    Promise(Executor executor) {
-        this(new Answers(executor), future -> {});
+    // ---- completing
+
+    /** Publishes a value. Runs no callback. */
+    final void answer(T value) {
+        answered(value);
     }
 
-    /** A future that depends on a promise. */
-    private static final class Dependent<T extends @Nullable Object> extends CompletableFuture<T> {
-        private final Consumer<CompletableFuture<?>> beforeWait;
-
-        Dependent(Consumer<CompletableFuture<?>> beforeWait) {
-            this.beforeWait = beforeWait;
-        }
-
-        @Override
-        public <U> CompletableFuture<U> newIncompleteFuture() {
-            return new Dependent<>(beforeWait);
-        }
-
-        private void announceWait() {
-            if (!isDone()) {
-                beforeWait.accept(this);
-            }
-        }
-
-        @Override
-        public T join() {
-            announceWait();
-            return super.join();
-        }
-
-        @Override
-        public T get() throws InterruptedException, ExecutionException {
-            announceWait();
-            return super.get();
-        }
-
-        @Override
-        public T get(long timeout, TimeUnit unit) throws InterruptedException, ExecutionException, TimeoutException {
-            announceWait();
-            return super.get(timeout, unit);
-        }
+    /** Publishes a failure. Runs no callback. */
+    final void fail(Throwable failure) {
+        answered(new Failed(failure));
     }
 
-    /** Has the future completed. Called once at most, by a thread that must not run what depends on it. */
-    void answer(T newValue) {
-        value = newValue;
-        answered();
-    }
-
-    /** Has the future completed exceptionally. Called once at most, by a thread that must not run what depends on it. */
-    void fail(Throwable newFailure) {
-        failure = newFailure;
-        answered();
-    }
-
-    private void answered() {
-        answered = true;
-        Thread waiting = waiter;
-        if (waiting != null) {
-            LockSupport.unpark(waiting);
-        } else {
+    private void answered(@Nullable Object value) {
+        // A waiter that is still registered will see the outcome; one that has left may have missed it.
+        if (set(value) && !wake()) {
             answers.add(this);
         }
     }
 
-    /** Completes the future with its answer, and runs what depends on it. */
-    @SuppressWarnings("NullAway") // The value is null only where the type allows it.
-    void settle() {
-        Throwable failed = failure;
-        if (failed != null) {
-            completeExceptionally(failed);
-        } else {
-            complete(value);
-        }
-    }
-
-    private void wakeWaiter() {
-        Thread waiting = waiter;
-        if (waiting != null) {
-            LockSupport.unpark(waiting);
-        }
-    }
-
-    /** Called by everything that adds a dependent to this future, before it does. */
-    @Override
-    public <U> CompletableFuture<U> newIncompleteFuture() {
-        if (answered && !isDone()) {
-            settle();
-        }
-        return new Dependent<>(beforeWait);
-    }
-
-    @Override
-    public boolean complete(T newValue) {
-        try {
-            return super.complete(newValue);
-        } finally {
-            wakeWaiter();
-        }
-    }
-
-    @Override
-    public boolean completeExceptionally(Throwable newFailure) {
-        boolean first = super.completeExceptionally(newFailure);
-        wakeWaiter();
+    /** Publishes an outcome unless there is one. The caller must settle the future afterwards. */
+    final boolean publish(@Nullable Object value) {
+        boolean first = set(value);
+        wake();
         return first;
+    }
+
+    private boolean set(@Nullable Object value) {
+        return OUTCOME.compareAndSet(this, (Object) null, value == null ? NULL : value);
+    }
+
+    /** Wakes all waiting threads, and tells whether the {@link #waiter} was among them. */
+    private boolean wake() {
+        CountDownLatch latch = others;
+        if (latch != null) {
+            latch.countDown();
+        }
+        Thread first = waiter;
+        LockSupport.unpark(first);
+        return first != null;
+    }
+
+    /** Completes the future with its published outcome, and runs its callbacks. */
+    final void settle() {
+        if (outcome instanceof Failed failed) {
+            super.completeExceptionally(failed.cause);
+        } else {
+            super.complete(value());
+        }
+    }
+
+    /** Has another thread settle the future. */
+    void settleElsewhere() {
+        answers.settle(this);
+    }
+
+    @SuppressWarnings({"unchecked", "NullAway"}) // The value is null only where the type allows it.
+    private T value() {
+        return outcome == NULL ? null : (T) outcome;
+    }
+
+    @Override
+    public boolean complete(T value) {
+        return completeNow(value);
+    }
+
+    @Override
+    public boolean completeExceptionally(Throwable failure) {
+        return completeNow(new Failed(Objects.requireNonNull(failure)));
     }
 
     @Override
     public boolean cancel(boolean mayInterruptIfRunning) {
-        boolean cancelled = super.cancel(mayInterruptIfRunning);
-        wakeWaiter();
-        return cancelled;
+        return completeExceptionally(new CancellationException()) || isCancelled();
+    }
+
+    private boolean completeNow(@Nullable Object value) {
+        boolean first = !super.isDone() && publish(value);
+        if (first) {
+            settle();
+        }
+        return first;
+    }
+
+    // ---- deriving
+
+    /** Called before a callback is added. As with any future that is done, the callback then runs at once. */
+    @Override
+    public <U> CompletableFuture<U> newIncompleteFuture() {
+        if (outcome != null && !super.isDone()) {
+            settle();
+        }
+        return new DerivedFuture<>(answers);
     }
 
     @Override
-    public T join() {
-        if (becomeWaiter()) {
-            boolean interrupted = false;
+    public Executor defaultExecutor() {
+        return answers;
+    }
+
+    // ---- polling
+
+    /** Tells whether the outcome is published while callbacks still wait. Settles the future if it has none. */
+    private boolean awaitsCallbacks() {
+        if (outcome == null || super.isDone()) {
+            return false;
+        }
+        if (getNumberOfDependents() > 0) {
+            return true;
+        }
+        settle();
+        return false;
+    }
+
+    /** The published outcome in an ordinary future, which wraps failures as callers expect. */
+    private CompletableFuture<T> published() {
+        return outcome instanceof Failed failed ? failedFuture(failed.cause) : completedFuture(value());
+    }
+
+    @Override
+    public boolean isDone() {
+        return awaitsCallbacks() || super.isDone();
+    }
+
+    @Override
+    public boolean isCompletedExceptionally() {
+        return awaitsCallbacks() ? outcome instanceof Failed : super.isCompletedExceptionally();
+    }
+
+    @Override
+    public boolean isCancelled() {
+        return awaitsCallbacks() ? published().isCancelled() : super.isCancelled();
+    }
+
+    @Override
+    public T getNow(T valueIfAbsent) {
+        return awaitsCallbacks() ? published().join() : super.getNow(valueIfAbsent);
+    }
+
+    /** Overrides the method of Java 19. NB: {@code state()} cannot be overridden, since Java 17 lacks its return type. */
+    public T resultNow() {
+        if (!isDone() || isCompletedExceptionally()) {
+            throw new IllegalStateException("the future has no result");
+        }
+        return join();
+    }
+
+    /** Overrides the method of Java 19. */
+    public Throwable exceptionNow() {
+        if (isCompletedExceptionally() && !isCancelled()) {
             try {
-                while (!answered && !isDone()) {
-                    LockSupport.park(this);
-                    interrupted |= Thread.interrupted();
-                }
-            } finally {
-                ceaseToWait();
-                if (interrupted) {
-                    Thread.currentThread().interrupt();
-                }
+                join();
+            } catch (CompletionException e) {
+                return Objects.requireNonNullElse(e.getCause(), e);
             }
         }
-        return super.join();
+        throw new IllegalStateException("the future has not failed");
+    }
+
+    // ---- waiting
+
+    @Override
+    public T join() {
+        boolean interrupted = false;
+        while (!isDone()) {
+            try {
+                await(FOREVER);
+            } catch (InterruptedException e) {
+                interrupted = true;
+            }
+        }
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
+        return awaitsCallbacks() ? published().join() : super.join();
     }
 
     @Override
     public T get() throws InterruptedException, ExecutionException {
-        if (becomeWaiter()) {
-            try {
-                while (!answered && !isDone()) {
-                    LockSupport.park(this);
-                    if (Thread.interrupted()) {
-                        throw new InterruptedException();
-                    }
-                }
-            } finally {
-                ceaseToWait();
-            }
-        }
-        return super.get();
+        await(FOREVER);
+        return awaitsCallbacks() ? published().get() : super.get();
     }
 
     @Override
     public T get(long timeout, TimeUnit unit) throws InterruptedException, ExecutionException, TimeoutException {
-        if (becomeWaiter()) {
-            long deadline = System.nanoTime() + unit.toNanos(timeout);
-            try {
-                long left = unit.toNanos(timeout);
-                while (!answered && !isDone() && left > 0) {
-                    LockSupport.parkNanos(this, left);
-                    if (Thread.interrupted()) {
-                        throw new InterruptedException();
-                    }
-                    left = deadline - System.nanoTime();
-                }
-            } finally {
-                ceaseToWait();
-            }
-            return answered ? super.get() : super.get(0, TimeUnit.NANOSECONDS);
-        }
-        return super.get(timeout, unit);
-    }
-
-    /**
-     * Completes the future if its answer is there. A thread that waits must not run what depends on the future beside it,
-     * which may wait for that very thread.
-     */
-    private void ceaseToWait() {
-        waiter = null;
-        if (answered && !isDone()) {
-            if (getNumberOfDependents() == 0) {
-                settle();
-            } else {
-                answers.settle(this);
-            }
-        }
-    }
-
-    /** Threads of a fork-join pool wait as dependents, so that the pool can replace them meanwhile. */
-    private boolean becomeWaiter() {
+        await(Math.max(0, unit.toNanos(timeout)));
         if (!isDone()) {
-            beforeWait.accept(this);
+            throw new TimeoutException();
         }
-        return !isDone()
-                && !(Thread.currentThread() instanceof ForkJoinWorkerThread)
-                && WAITER.compareAndSet(this, (Thread) null, Thread.currentThread());
+        return get();
+    }
+
+    private void await(long nanos) throws InterruptedException {
+        if (isDone()) {
+            return;
+        }
+        answers.beforeWait(this);
+        if (isDone()) {
+            return;
+        }
+        Thread self = Thread.currentThread();
+        if (self instanceof ForkJoinWorkerThread || !WAITER.compareAndSet(this, (Thread) null, self)) {
+            awaitAmongOthers(nanos);
+            return;
+        }
+        try {
+            park(nanos);
+        } finally {
+            waiter = null;
+            if (awaitsCallbacks()) {
+                settleElsewhere();
+            }
+        }
+    }
+
+    private void park(long nanos) throws InterruptedException {
+        long beginNanos = nanos == FOREVER ? 0 : System.nanoTime();
+        long leftNanos = nanos;
+        while (outcome == null && leftNanos > 0) {
+            if (nanos == FOREVER) {
+                LockSupport.park(this);
+            } else {
+                LockSupport.parkNanos(this, leftNanos);
+                leftNanos = nanos - (System.nanoTime() - beginNanos);
+            }
+            if (Thread.interrupted()) {
+                throw new InterruptedException();
+            }
+        }
+    }
+
+    /** Waits in a way that lets a fork-join pool replace the thread meanwhile. */
+    private void awaitAmongOthers(long nanos) throws InterruptedException {
+        OTHERS.compareAndSet(this, (CountDownLatch) null, new CountDownLatch(1));
+        CountDownLatch latch = Objects.requireNonNull(others);
+        ForkJoinPool.managedBlock(new ForkJoinPool.ManagedBlocker() {
+            @Override
+            public boolean isReleasable() {
+                return outcome != null;
+            }
+
+            @Override
+            public boolean block() throws InterruptedException {
+                var unused = latch.await(nanos, TimeUnit.NANOSECONDS);
+                return true;
+            }
+        });
     }
 }

@@ -11,11 +11,11 @@ import dev.coracle.raft.SnapshotMetadata;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -26,9 +26,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Every future completes within its deadline: with its value, or exceptionally with a {@link RaftException} that says
  * what may be concluded. A request that is certainly not done, because there is no leader for the moment for example, is
  * tried again until the deadline; one whose fate is unknown never is, so that no command is applied twice by it, unless
- * it belongs to a {@link ClientSession}, which sees to that in another way. The
- * threads of the node run nothing that depends on a future: that runs on the common pool, or on the thread that adds it
- * if the future is complete already.
+ * it belongs to a {@link ClientSession}, which sees to that in another way.
+ *
+ * <p>The threads of the node run no callback of a future: see {@link RaftBuilder#callbackExecutor}. Waiting for a future that a
+ * method returns, or polling it, does not wait for any callback.
  *
  * <pre>{@code
  * try (Raft<String, Long, Journal> raft = Raft.builder(new Journal(), Codec.utf8(), Codec.int64())
@@ -222,24 +223,11 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
             answer.failed(engine.notRunning());
             return promise;
         }
-        request.ask(node, deadlineNanos, new Reply<>() {
-            @Override
-            public void done(Long index) {
-                T result;
-                try {
-                    result = ApplicationCode.call(query, settings.machine);
-                } catch (ApplicationCode.FailedException e) {
-                    answer.threw(e);
-                    return;
-                }
-                answer.done(result);
-            }
-
-            @Override
-            public void failed(Failure failure) {
-                answer.readFailed(failure, deadlineNanos);
-            }
-        });
+        request.ask(
+                node,
+                deadlineNanos,
+                new LocalRead<S, T>(
+                        settings.machine, query, deadlineNanos, engine.route().overruns(), answer));
         return promise;
     }
 
@@ -294,17 +282,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
                     answer.readFailed(failure, deadlineNanos);
                     return;
                 }
-                AtomicBoolean waits = new AtomicBoolean(true);
-                Runnable next = () -> {
-                    if (waits.compareAndSet(true, false)) {
-                        awaitLeader(deadlineNanos, answer);
-                    }
-                };
-                engine.schedule(next, engine.tickNanos());
-                if (engine.hasStopped()) {
-                    // The engine may have dropped what was scheduled.
-                    next.run();
-                }
+                engine.timer().schedule(() -> awaitLeader(deadlineNanos, answer), engine.tickNanos());
             }
         };
         RaftNode node = engine.node();
@@ -344,22 +322,37 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
 
     /** What each member says of itself, ascending by id; one that does not answer has a report that says so. */
     public CompletableFuture<List<MemberReport>> reports() {
-        List<CompletableFuture<MemberReport>> reports = members().stream()
-                .map(member -> member.id() == id()
-                        ? statusAsync().thenApply(engine.requests()::report)
-                        : MemberReport.ask(engine.network(), member))
-                .toList();
         Promise<List<MemberReport>> all = engine.newPromise();
-        var unused = CompletableFuture.allOf(reports.toArray(CompletableFuture[]::new))
-                .thenApply(done -> reports.stream().map(CompletableFuture::join).toList())
-                .whenComplete((list, failure) -> {
-                    if (failure == null) {
-                        all.answer(list);
-                    } else {
-                        all.fail(failure);
-                    }
-                });
+        Reply<List<MemberReport>> answer = requests.newAnswer(all, 0);
+        long deadlineNanos = requests.deadline(settings.requestTimeout);
+        engine.requests()
+                .status(
+                        deadlineNanos,
+                        LeaderTask.onDone(
+                                answer,
+                                status -> engine.timer()
+                                        .schedule(() -> collectReports(status, deadlineNanos, answer), 0)));
         return all;
+    }
+
+    private void collectReports(RaftStatus status, long deadlineNanos, Reply<List<MemberReport>> answer) {
+        List<CompletableFuture<MemberReport>> reports = new ArrayList<>();
+        for (Member member : status.members()) {
+            CompletableFuture<MemberReport> report =
+                    member.id() == id() ? new CompletableFuture<>() : MemberReport.ask(engine.network(), member);
+            if (member.id() == id()) {
+                // The report asks the disk for its free space.
+                engine.worker().execute(() -> report.complete(engine.requests().report(status)));
+            }
+            engine.timer()
+                    .schedule(
+                            () -> report.complete(MemberReport.silent(member, "no answer in time")),
+                            Math.max(0, deadlineNanos - engine.nanoTime()));
+            reports.add(report);
+        }
+        var unused = CompletableFuture.allOf(reports.toArray(CompletableFuture[]::new))
+                .thenRun(() -> answer.done(
+                        reports.stream().map(CompletableFuture::join).toList()));
     }
 
     /** Hands leadership to a voter; done when it leads. Nothing is done if it leads already. */
@@ -468,9 +461,12 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     /**
      * Completes, always with a value, when the node is down. NB: a node that runs out of memory ends, and so should its
      * process: by {@link Runtime#halt}, since there may be no memory for anything else.
+     *
+     * <p>Callbacks run on the thread that stopped the member, and {@link #close} does not wait for them. All callers share the
+     * future, so cancelling or completing it has no effect.
      */
     public CompletableFuture<StopReason> stopped() {
-        return engine.stopped();
+        return engine.stoppedForApplication();
     }
 
     /**

@@ -12,6 +12,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -403,6 +404,17 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
      */
     public RaftBuilder<C, R, S> daemonThreads(boolean value) {
         settings.daemonThreads = value;
+        return this;
+    }
+
+    /**
+     * Where the callbacks of requests' futures run; by default on Coracle's own threads, not on the common pool. The executor
+     * may be direct or busy: that delays callbacks and the futures derived from them, but no request. A callback that it
+     * rejects runs on Coracle's threads. A thread that adds a callback to a future that is done runs that future's callbacks
+     * itself. The member does not shut the executor down.
+     */
+    public RaftBuilder<C, R, S> callbackExecutor(Executor value) {
+        settings.callbackExecutor = Objects.requireNonNull(value, "callbackExecutor");
         return this;
     }
 

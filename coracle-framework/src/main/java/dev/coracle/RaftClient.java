@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +35,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
         private final Codec<R> results;
         private final List<String> addresses = new ArrayList<>();
         private @Nullable ChannelCredentials credentials;
+        private @Nullable Executor callbackExecutor;
         private Duration requestTimeout = Duration.ofSeconds(5);
         private int maxEntryBytes = 1 << 20;
         private long maxPendingBytes = 64 << 20;
@@ -70,6 +72,12 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
         public Builder<C, R> requestTimeout(Duration value) {
             require(value.compareTo(Duration.ZERO) > 0, "requestTimeout", value, "must be greater than 0");
             requestTimeout = value;
+            return this;
+        }
+
+        /** Where the callbacks of futures run, as {@link RaftBuilder#callbackExecutor}. By default on Coracle's own threads. */
+        public Builder<C, R> callbackExecutor(Executor value) {
+            callbackExecutor = Objects.requireNonNull(value, "callbackExecutor");
             return this;
         }
 
@@ -134,7 +142,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
                         builder.maxPendingBytes,
                         builder.requestTimeout,
                         setting -> setting),
-                new ClientSide(route, new Answers(world.threads().dependents()), world.threads()));
+                new ClientSide(route, new Answers(world.threads(), builder.callbackExecutor)));
     }
 
     /** Begins to configure a client for a cluster whose members have the same codecs. */

@@ -78,7 +78,7 @@ final class RaftifyLeader {
         } else if (engine.hasStopped() || engine.nanoTime() - deadlineNanos >= 0) {
             reply.failed(new Failure(Failure.Kind.UNKNOWN, id, "until now " + what + " is not in the log here"));
         } else {
-            engine.schedule(() -> await(isSo, what, deadlineNanos, reply, next), POLL_NANOS);
+            engine.timer().schedule(() -> await(isSo, what, deadlineNanos, reply, next), POLL_NANOS);
         }
     }
 
@@ -94,16 +94,17 @@ final class RaftifyLeader {
         byte[] context = rules.nextContext();
         Entry entry = new Entry(0, 0, EntryType.NORMAL, data, context);
         rules.await(context, reply);
-        engine.schedule(
-                () -> giveUp(
-                        context,
-                        reply,
-                        new Failure(
-                                Failure.Kind.UNKNOWN,
-                                id,
-                                Member.nameOf(id)
-                                        + " was handed the command, and it is not in the log here until now")),
-                Math.max(0, deadlineNanos - engine.nanoTime()));
+        engine.timer()
+                .schedule(
+                        () -> giveUp(
+                                context,
+                                reply,
+                                new Failure(
+                                        Failure.Kind.UNKNOWN,
+                                        id,
+                                        Member.nameOf(id)
+                                                + " was handed the command, and it is not in the log here until now")),
+                        Math.max(0, deadlineNanos - engine.nanoTime()));
         var unused = client.sendMessage(new Message.Propose(engine.id(), id, List.of(entry)), left(deadlineNanos))
                 .whenComplete((taken, trouble) -> {
                     Failure failure = trouble == null ? null : Wire.failure(trouble, id);
@@ -292,7 +293,7 @@ final class RaftifyLeader {
             reply.failed(new Failure(
                     Failure.Kind.REFUSED_TRANSFER, leader, Member.nameOf(target) + " did not come to lead in time"));
         } else if (engine.nanoTime() - untilNanos < 0) {
-            engine.schedule(() -> awaitLeader(target, untilNanos, deadlineNanos, reply), POLL_NANOS);
+            engine.timer().schedule(() -> awaitLeader(target, untilNanos, deadlineNanos, reply), POLL_NANOS);
         } else if (leader == id) {
             askToTransfer(target, deadlineNanos, reply);
         } else {

@@ -139,7 +139,9 @@ final class Requests<C, R extends @Nullable Object> {
 
     private <T extends @Nullable Object> CompletableFuture<T> failed(RaftException exception) {
         side.commandFailed(exception.kind());
-        return CompletableFuture.failedFuture(exception);
+        Promise<T> promise = side.newPromise();
+        promise.completeExceptionally(exception);
+        return promise;
     }
 
     /** Hands a task to the member that leads. */
@@ -190,8 +192,19 @@ final class Requests<C, R extends @Nullable Object> {
     // ---- sessions
 
     CompletableFuture<ClientSession<C, R>> openSession() {
-        CompletableFuture<SessionId> opened = lead(new SessionTasks.OpenSession(terms.nonces.get()), 0, terms.timeout);
-        return opened.thenApply(id -> new ClientSession<>(this, id, 1, false));
+        Promise<ClientSession<C, R>> promise = side.newPromise();
+        Answer<ClientSession<C, R>> answer = new Answer<>(promise, REQUEST_BYTES, side::commandFailed);
+        if (answer.isAdmitted()) {
+            Reply<SessionId> opened =
+                    LeaderTask.onDone(answer, id -> answer.done(new ClientSession<>(this, id, 1, false)));
+            new Attempt<>(
+                            side.route(),
+                            new SessionTasks.OpenSession(terms.nonces.get()),
+                            deadline(terms.timeout),
+                            opened)
+                    .begin();
+        }
+        return promise;
     }
 
     ClientSession<C, R> session(SessionId id, long nextSequence) {

@@ -12,13 +12,14 @@ abstract class Route {
     private final ConcurrentSkipListMap<Long, Attempt<?>> parked = new ConcurrentSkipListMap<>();
 
     private final AtomicLong attempts = new AtomicLong();
+    private final Overruns overruns = new Overruns(this);
 
     abstract long nanoTime();
 
     /** How long the first try of an attempt takes that has several: long enough for another leader to be elected. */
     abstract long firstTryNanos();
 
-    /** Does something after a while, unless this end of the route has stopped by then. */
+    /** Runs a task that does not block after a while. A member that stops runs it early; a closed client drops it. */
     abstract void schedule(Runnable task, long delayNanos);
 
     /** Tells whether this end of the route has stopped. */
@@ -36,6 +37,10 @@ abstract class Route {
      * @param leftNanos how long the try may take
      */
     abstract <T extends @Nullable Object> void send(Attempt<T> attempt, long leftNanos);
+
+    final Overruns overruns() {
+        return overruns;
+    }
 
     /** A number for an attempt, greater than those before. */
     final long nextAttempt() {

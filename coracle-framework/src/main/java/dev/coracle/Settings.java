@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -95,6 +96,10 @@ final class Settings<C, R extends @Nullable Object, S extends StateMachine<C, R>
 
     final List<RaftListener> listeners = new ArrayList<>();
     boolean daemonThreads = true;
+
+    /** Runs the callbacks of futures; null for the world's executor. */
+    @Nullable
+    Executor callbackExecutor;
 
     /** Refuses commands before they enter the log. */
     Consumer<? super C> commandCheck = command -> {};

@@ -28,13 +28,14 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Everything around a member that is not its own: time, disk, network, randomness and threads. {@link #real} has the
@@ -60,10 +61,18 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
         /** A worker for small things that may wait for the disk, one at a time. */
         Worker worker(String name);
 
+        /**
+         * A worker that passes what its tasks throw to {@code onError}. By default an ordinary one, as suits a simulation, which
+         * fails in that case.
+         */
+        default Worker worker(String name, Consumer<Throwable> onError) {
+            return worker(name);
+        }
+
         /** Runs something that waits for the others to end. */
         void runToEnd(String name, Runnable task);
 
-        /** Runs what depends on futures. */
+        /** Runs the callbacks of futures. The threads of a node call it, so it must not block or run a task directly. */
         Executor dependents();
 
         /**
@@ -161,13 +170,12 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
     }
 
     private static final class RealThreads implements Threads {
-        /**
-         * The common pool, as for any other future. On one or two processors CompletableFuture starts a thread for each
-         * task instead: that costs more than the request, and nothing bounds how many there are.
-         */
-        private static final Executor DEPENDENTS = ForkJoinPool.getCommonPoolParallelism() > 1
-                ? ForkJoinPool.commonPool()
-                : new ForkJoinPool(2, ForkJoinPool.defaultForkJoinWorkerThreadFactory, null, true);
+        private static final Logger LOG = LoggerFactory.getLogger(Raft.class);
+
+        /** Shared by all members and clients of the process, since callbacks may still run after these are closed. */
+        private static final Executor DEPENDENTS = new CallbackPool(
+                Math.max(2, Runtime.getRuntime().availableProcessors() - 1),
+                new RealThreads().worker("coracle-callback-watcher"));
 
         @Override
         public AutoCloseable run(RaftNode node, NodeConfig config, Clock clock, Consumer<Throwable> onError) {
@@ -176,13 +184,20 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
 
         @Override
         public Worker worker(String name) {
-            return new RealWorker(name);
+            return worker(name, thrown -> LOG.error("a task of {} failed", name, thrown));
+        }
+
+        @Override
+        public Worker worker(String name, Consumer<Throwable> onError) {
+            return new RealWorker(name, onError);
         }
 
         @Override
         public void runToEnd(String name, Runnable task) {
             // Not a daemon: the process must not end before the log is closed.
-            new Thread(task, name).start();
+            Thread thread = new Thread(task, name);
+            thread.setDaemon(false);
+            thread.start();
         }
 
         @Override
@@ -202,8 +217,10 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
 
     private static final class RealWorker implements Worker {
         private final ScheduledThreadPoolExecutor executor;
+        private final Consumer<Throwable> onError;
 
-        RealWorker(String name) {
+        RealWorker(String name, Consumer<Throwable> onError) {
+            this.onError = onError;
             executor = new ScheduledThreadPoolExecutor(1, task -> {
                 Thread thread = new Thread(task, name);
                 thread.setDaemon(true);
@@ -221,9 +238,17 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
         @Override
         public void schedule(Runnable task, long delayNanos) {
             try {
-                var unused = executor.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
+                var unused = executor.schedule(() -> run(task), delayNanos, TimeUnit.NANOSECONDS);
             } catch (RejectedExecutionException e) {
                 // It has ended.
+            }
+        }
+
+        private void run(Runnable task) {
+            try {
+                task.run();
+            } catch (Throwable thrown) {
+                onError.accept(thrown);
             }
         }
 

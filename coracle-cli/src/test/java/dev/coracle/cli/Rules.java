@@ -130,8 +130,12 @@ record Rules(String root) {
      * again by their identity, in no order.
      */
     ArchRule nothingThatIsSimulatedTakesTimeChanceOrThreads() {
-        List<String> outside =
-                List.of(root + ".World", root + ".Promise", root + ".InitialStates", root + ".testkit.Coroutine");
+        List<String> outside = List.of(
+                root + ".World",
+                root + ".Promise",
+                root + ".CallbackPool",
+                root + ".InitialStates",
+                root + ".testkit.Coroutine");
         Stream<Forbidden> threads = Stream.of(
                         Forbidden.members(
                                 Thread.class,

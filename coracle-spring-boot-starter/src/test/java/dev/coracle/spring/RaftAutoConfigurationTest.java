@@ -136,6 +136,7 @@ class RaftAutoConfigurationTest {
                 "formatter",
                 "snapshotFormatter",
                 "commandCheck",
+                "callbackExecutor",
                 "storageObserver",
                 "listener",
                 "tls");
