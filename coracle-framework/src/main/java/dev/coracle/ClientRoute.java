@@ -1,78 +1,79 @@
 package dev.coracle;
 
-import dev.coracle.ByteReader.MalformedException;
+import dev.coracle.ClusterBinding.Answer;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;
-import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
+import java.util.Collections;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
+import java.util.WeakHashMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way to the leader from a process that is no member. Any member says which one leads; requests go there directly, or by
- * way of the member that answered where the leader's own address cannot be reached from here.
+ * The way to the leader from a process that is no member. Requests go to a {@link ClientTarget}, and wait for a {@link
+ * ClientSearch} while there is none.
  */
 final class ClientRoute extends Route {
-    /** How long a member may take to say which one leads. */
-    private static final long QUESTION_NANOS = TimeUnit.SECONDS.toNanos(5);
-
-    /** How old the answer may be: a member that leads no more passes requests on, which costs another way. */
-    private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(10);
-
-    /** How long a try takes that may be repeated, so that a member that does not answer costs a part of the time only. */
+    /** How long a member may be completely silent before a repeatable request is tried again. */
     private static final long FIRST_TRY_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    /**
-     * Where requests go.
-     *
-     * @param address of the leader, or of a member that passes requests on
-     * @param leader the leader's id
-     * @param sinceNanos when a member said so
-     */
-    private record Target(String address, long leader, long sinceNanos) {}
+    /** The least time between two searches, however many requests wait. */
+    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-    /** How long another member passes requests on to a leader whose address did not answer. */
-    private static final long DETOUR_NANOS = TimeUnit.MINUTES.toNanos(1);
-
-    private record Silence(String address, long sinceNanos) {}
-
-    private final List<String> given;
+    private final ClusterBinding cluster;
     private final Clock clock;
     private final Caller caller;
     private final World.Worker worker;
-    private final AtomicBoolean searching = new AtomicBoolean();
+    private final AtomicBoolean searchRequested = new AtomicBoolean();
+
+    /** The current target, and earlier ones that may have open calls. */
+    private final List<ClientTarget> targets = new CopyOnWriteArrayList<>();
+
+    /** The cluster that may have applied an attempt. No other cluster can tell its outcome. */
+    private final Map<Attempt<?>, Long> doubts = Collections.synchronizedMap(new WeakHashMap<>());
+
     private volatile boolean closed;
-    private volatile @Nullable Target target;
-    private volatile MemberList members = new MemberList(RawNode.NONE, List.of());
+    private volatile @Nullable ClientTarget target;
 
-    /** What the last search found in the place of a leader. */
-    private volatile Failure notFound = new Failure(
-            Failure.Kind.NO_LEADER, RawNode.NONE, "no member has answered yet that was asked which one leads");
+    /** What the last search found instead of a leader. */
+    private volatile String notFound = "no member has said yet which one leads";
 
-    /** Whether all members of this search have refused the certificate. */
-    private volatile boolean refused;
+    // Confined to the worker.
 
-    /** The address that did not answer last, and when. */
-    private volatile Silence silence = new Silence("", 0);
+    /** Searches overlap, so that waiting for a silent address does not keep the others from being asked again. */
+    private final List<CompletableFuture<Answer>> searches = new ArrayList<>();
 
-    ClientRoute(List<String> given, Clock clock, Caller caller, World.Worker worker) {
-        this.given = given;
+    /** Addresses of earlier targets, the latest last. */
+    private final List<String> suspects = new ArrayList<>();
+
+    private long searchedNanos;
+
+    /** @param clusterName the name that the cluster must have, or empty for any */
+    ClientRoute(List<String> given, String clusterName, Clock clock, Caller caller, World.Worker worker) {
+        this.cluster = new ClusterBinding(given, clusterName, caller, worker);
         this.clock = clock;
         this.caller = caller;
         this.worker = worker;
+        this.searchedNanos = clock.nanoTime() - PAUSE_NANOS;
+    }
+
+    ClusterBinding cluster() {
+        return cluster;
     }
 
     MemberList members() {
-        return members;
+        return cluster.members();
     }
 
     void close() {
         closed = true;
+        targets.forEach(ClientTarget::close);
         parked().forEach(attempt -> attempt.stop(notRunning()));
         overruns().check();
         worker.close();
@@ -106,130 +107,114 @@ final class ClientRoute extends Route {
 
     @Override
     boolean knowsLeader(long expected) {
-        Target known = target;
-        return known != null && known.leader == expected;
+        ClientTarget known = target;
+        return known != null && known.takesRequests() && known.found().list().leader() == expected;
     }
 
     @Override
     <T extends @Nullable Object> void send(Attempt<T> attempt, long leftNanos) {
-        Target known = target;
-        if (known == null) {
-            // It is woken by the end of the search.
-            attempt.failed(notFound);
-            search();
-            return;
-        }
-        if (nanoTime() - known.sinceNanos > FRESH_NANOS) {
-            search();
-        }
-        LeaderTask<T> task = attempt.task();
-        byte[] request = Wire.request(task, true, Attempt.lessMargin(leftNanos));
-        try {
-            var unused = caller.call(known.address, task.kind(), request, Duration.ofNanos(leftNanos))
-                    .whenComplete((answer, trouble) -> {
-                        if (trouble == null) {
-                            attempt.answered(answer, known.leader);
-                            return;
-                        }
-                        Failure failure = Wire.failure(trouble, known.leader);
-                        if (failure.certainty() != Failure.Certainty.NOT_DONE) {
-                            lost(known);
-                        }
-                        attempt.failed(failure);
-                    });
-        } catch (IllegalArgumentException e) {
-            lost(known);
-            attempt.failed(new Failure(Failure.Kind.NO_LEADER, known.leader, String.valueOf(e.getMessage())));
+        ClientTarget known = target;
+        long clusterId = cluster.id();
+        if (known == null || !known.takesRequests() || known.found().clusterId() != clusterId) {
+            // This parks the attempt; a successful search wakes it.
+            attempt.failed(new Failure(Failure.Kind.NO_LEADER, RawNode.NONE, notFound));
+            if (searchRequested.compareAndSet(false, true)) {
+                worker.execute(() -> {
+                    searchRequested.set(false);
+                    search();
+                });
+            }
+        } else if (ClusterIds.isRestored(clusterId) && doubts.getOrDefault(attempt, clusterId) != clusterId) {
+            // The attempt remembers its doubt, so the caller gets an unknown outcome.
+            attempt.failed(
+                    LeaderTask.refused("the cluster that may have applied the request was replaced by a restored one"));
+        } else {
+            known.send(attempt, leftNanos);
         }
     }
 
-    /** A member did not answer: the next request looks for the leader again. */
-    private void lost(Target known) {
-        silence = new Silence(known.address, nanoTime());
-        Target now = target;
-        if (now != null && now.address.equals(known.address)) {
-            target = null;
+    // ---- for targets
+
+    /** Notes that a cluster may have applied an attempt. Any thread may call. */
+    void inDoubt(Attempt<?> attempt, long clusterId) {
+        if (attempt.task().isRepeatable() && !attempt.task().isReadOnly()) {
+            doubts.put(attempt, clusterId);
         }
     }
 
-    // ---- the search
+    boolean hasOtherLeaderThan(ClientTarget old) {
+        ClientTarget known = target;
+        return known != null && !old.hasSameLeader(known.found());
+    }
+
+    /** Looks for a better target, unless another leader has been found already. */
+    void question(ClientTarget old) {
+        if (!hasOtherLeaderThan(old)) {
+            search();
+        }
+    }
+
+    void forget(ClientTarget old) {
+        targets.remove(old);
+    }
+
+    // ---- searches
 
     private void search() {
-        if (!closed && searching.compareAndSet(false, true)) {
-            // The members that are known first: the given addresses may have been those of others since.
-            Set<String> addresses = new LinkedHashSet<>();
-            members.members().forEach(member -> addresses.add(member.address()));
-            addresses.addAll(given);
-            addresses.remove("");
-            List<String> order = new ArrayList<>(addresses);
-            if (order.remove(silence.address)) {
-                order.add(silence.address);
-            }
-            refused = true;
-            ask(order, 0);
-        }
-    }
-
-    private void ask(List<String> addresses, int position) {
-        if (position == addresses.size()) {
-            endSearch();
-            if (refused) {
-                // Those that wait end at once, and not with their deadlines: somebody has to change a certificate.
-                Failure refusal = LeaderTask.refused(notFound.text());
-                parked().forEach(attempt -> attempt.stop(refusal));
-            }
+        long now = nanoTime();
+        if (closed || now - searchedNanos < (searches.isEmpty() ? PAUSE_NANOS : StaggeredCalls.STEP_NANOS)) {
             return;
         }
-        String address = addresses.get(position);
-        try {
-            var unused = caller.call(address, CallKind.MEMBERS, new byte[0], Duration.ofNanos(QUESTION_NANOS))
-                    .whenComplete((answer, trouble) -> worker.execute(() -> {
-                        if (!take(address, answer, trouble)) {
-                            ask(addresses, position + 1);
-                        }
-                    }));
-        } catch (IllegalArgumentException e) {
-            notFound = new Failure(Failure.Kind.NO_LEADER, RawNode.NONE, address + ": " + e.getMessage());
-            ask(addresses, position + 1);
+        searchedNanos = now;
+        ClientTarget known = target;
+        if (known != null) {
+            // A leader that is cut off still names itself, so the others are asked first.
+            suspects.remove(known.found().address());
+            suspects.add(known.found().address());
+            suspects.retainAll(cluster.addresses());
         }
+        CompletableFuture<Answer> search = ClientSearch.begin(cluster, worker, ClientSearch.Goal.LEADER, suspects);
+        searches.add(search);
+        var unused = search.whenComplete((answer, trouble) -> {
+            searches.removeIf(CompletableFuture::isDone);
+            if (trouble instanceof ClientSearch.NoAnswerException none) {
+                notFound = Calls.text(none);
+                if (none.kind() != Failure.Kind.NO_LEADER) {
+                    parked().forEach(attempt -> attempt.stop(new Failure(none.kind(), RawNode.NONE, notFound)));
+                }
+            } else if (trouble == null) {
+                found(answer);
+            }
+        });
     }
 
-    /** Takes a member's answer; false if the next one must be asked. */
-    private boolean take(String address, byte @Nullable [] answer, @Nullable Throwable trouble) {
-        if (answer == null) {
-            String text = trouble == null
-                    ? address + ": no answer"
-                    : Wire.failure(trouble, RawNode.NONE).text();
-            notFound = new Failure(Failure.Kind.NO_LEADER, RawNode.NONE, text);
-            refused &= trouble != null && Wire.isUntrusted(trouble);
-            return false;
+    private void found(Answer answer) {
+        if (!answer.knowsLeader()) {
+            notFound = answer.address() + ": no leader is known there";
+            return;
         }
-        refused = false;
-        MemberList found;
-        try {
-            found = MemberList.decode(answer);
-        } catch (MalformedException e) {
-            notFound = new Failure(
-                    Failure.Kind.NO_LEADER, RawNode.NONE, address + ": the answer cannot be read: " + e.getMessage());
-            return false;
+        List.copyOf(searches).forEach(other -> other.cancel(false));
+        notFound = answer.address() + ": no leader answers there, and no other one was found";
+        ClientTarget old = target;
+        if (old != null && !old.isRetired() && old.hasSameLeader(answer)) {
+            if (old.found().address().equals(answer.address())) {
+                old.heard();
+            }
+            if (old.takesRequests() && (old.found().isFromLeader() || !answer.isFromLeader())) {
+                wakeAll();
+                return;
+            }
         }
-        String leader = found.leaderAddress();
-        if (leader.isEmpty()) {
-            notFound = new Failure(Failure.Kind.NO_LEADER, RawNode.NONE, address + ": no leader is known there");
-            return false;
+        ClientTarget next = new ClientTarget(answer, this, caller);
+        targets.add(next);
+        if (closed) {
+            next.close();
         }
-        members = found;
-        long now = nanoTime();
-        boolean silent = leader.equals(silence.address) && now - silence.sinceNanos < DETOUR_NANOS;
-        target = new Target(silent ? address : leader, found.leader(), now);
-        endSearch();
-        return true;
-    }
-
-    private void endSearch() {
-        searching.set(false);
-        if (target != null) {
-            wakeAll();
+        target = next;
+        next.watch();
+        if (old != null) {
+            old.retire();
         }
+        wakeAll();
     }
 }

@@ -1,33 +1,30 @@
 package dev.coracle;
 
-import dev.coracle.ByteReader.MalformedException;
-import dev.coracle.node.StorageException;
-import dev.coracle.raft.RawNode;
 import io.grpc.ChannelCredentials;
-import java.io.EOFException;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/** Takes care of a running cluster from a process that is no member, whatever application it runs. */
+/**
+ * Administers a running cluster from a process that is no member, whatever application the cluster runs. Finds the leader, and
+ * stays with its cluster, as a {@link RaftClient} does. Any thread may call.
+ *
+ * <p>Every future completes within {@link Builder#requestTimeout}, that of {@link #snapshot} within an hour, and at the latest
+ * when the client is closed. Callbacks do not run on threads of the transport.
+ */
 public final class ClusterClient implements AutoCloseable {
-    private static final Duration LONGEST_SNAPSHOT = Duration.ofHours(1);
-    private static final Duration LONGEST_PIECE = Duration.ofMinutes(1);
-
     private static final long MOST_PENDING_BYTES = 1 << 20;
 
     /** Collects the settings of a client. Only the addresses have no default. */
     public static final class Builder {
         private final List<String> addresses = new ArrayList<>();
+        private String clusterName = "";
         private @Nullable ChannelCredentials credentials;
         private @Nullable Executor callbackExecutor;
         private Duration requestTimeout = Duration.ofSeconds(10);
@@ -47,6 +44,16 @@ public final class ClusterClient implements AutoCloseable {
         public Builder addresses(List<String> values) {
             values.forEach(value -> HostAndPort.require("address", value, 1));
             addresses.addAll(values);
+            return this;
+        }
+
+        /**
+         * Accepts only a cluster with this {@link RaftBuilder#clusterName}. By default the first cluster that answers is accepted.
+         *
+         * @throws IllegalArgumentException if the name is blank
+         */
+        public Builder clusterName(String value) {
+            clusterName = ClusterIdentity.requireName(value);
             return this;
         }
 
@@ -89,21 +96,17 @@ public final class ClusterClient implements AutoCloseable {
         }
     }
 
-    private final List<String> addresses;
-    private final Caller client;
     private final ClientRoute route;
 
     /** There are no commands of an application, only tasks for the leader. */
     private final Requests<@Nullable Void, @Nullable Void> requests;
 
-    private final World.Threads threads;
+    private final OperatorCalls calls;
 
     private ClusterClient(Builder builder, World world) {
-        addresses = List.copyOf(builder.addresses);
-        threads = world.threads();
-        client = world.networks().caller(builder.credentials);
-        route = new ClientRoute(
-                this.addresses, world.clock(), client, world.threads().worker("coracle-operator"));
+        Caller caller = world.networks().caller(builder.credentials);
+        World.Worker worker = world.threads().worker("coracle-operator");
+        route = new ClientRoute(builder.addresses, builder.clusterName, world.clock(), caller, worker);
         Requests.Terms<@Nullable Void, @Nullable Void> terms = new Requests.Terms<>(
                 Codec.nothing(),
                 Codec.nothing(),
@@ -113,7 +116,9 @@ public final class ClusterClient implements AutoCloseable {
                 MOST_PENDING_BYTES,
                 builder.requestTimeout,
                 setting -> setting);
-        requests = new Requests<>(terms, new ClientSide(route, new Answers(world.threads(), builder.callbackExecutor)));
+        ClientSide side = new ClientSide(route, new Answers(world.threads(), builder.callbackExecutor));
+        requests = new Requests<>(terms, side);
+        calls = new OperatorCalls(route.cluster(), caller, worker, side, builder.requestTimeout);
     }
 
     /** Begins to configure a client. */
@@ -137,55 +142,19 @@ public final class ClusterClient implements AutoCloseable {
     }
 
     /**
-     * Writes a backup of the cluster, as {@link Raft#backup} does, from whichever member answers first.
+     * Writes a backup of the cluster, as {@link Raft#backup} does, from the first member that delivers one. Waits up to an
+     * hour for a snapshot, and a minute for each MiB of it.
      *
      * @param out stays open
      * @throws IOException what the stream throws, or what the last member that was asked said
      */
     public void backup(OutputStream out) throws IOException {
-        IOException last = new IOException("nobody was asked");
-        for (String address : addresses) {
-            byte[] answer;
-            try {
-                answer = call(address, BackupSender.BEGIN, LONGEST_SNAPSHOT);
-            } catch (IOException e) {
-                last = e;
-                continue;
-            }
-            try {
-                ByteReader in = new ByteReader(answer);
-                long session = in.int64("session");
-                BackupHead head = BackupHead.decode(in.rest());
-                Backup.write(head, new Pieces(address, session, head.dataBytes()), sink -> {}, out);
-                return;
-            } catch (MalformedException | StorageException e) {
-                throw new IOException(address + ": the answer cannot be read: " + e.getMessage(), e);
-            }
-        }
-        throw last;
+        BackupReceiver.receive(calls, out);
     }
 
-    /** The members, as the first one lists them that answers. Fails with an {@link IOException} if none does. */
+    /** The members, preferably as listed by one that knows a leader. Fails with an {@link IOException} if none answers. */
     public CompletableFuture<List<Member>> members() {
-        return list(0, new IOException("nobody was asked"));
-    }
-
-    private CompletableFuture<List<Member>> list(int position, IOException last) {
-        if (position == addresses.size()) {
-            return CompletableFuture.failedFuture(last);
-        }
-        String address = addresses.get(position);
-        return client.call(address, CallKind.MEMBERS, new byte[0], MemberReport.PATIENCE)
-                .thenApply(answer -> {
-                    try {
-                        return MemberList.decode(answer).members();
-                    } catch (MalformedException e) {
-                        throw new IllegalStateException(address + ": the answer cannot be read: " + e.getMessage(), e);
-                    }
-                })
-                .exceptionallyCompose(trouble -> list(
-                        position + 1,
-                        new IOException(Wire.failure(trouble, RawNode.NONE).text(), trouble)));
+        return calls.members();
     }
 
     /**
@@ -193,14 +162,7 @@ public final class ClusterClient implements AutoCloseable {
      * {@link IOException} if no member answers.
      */
     public CompletableFuture<List<MemberReport>> status() {
-        return members().thenCompose(members -> {
-            List<CompletableFuture<MemberReport>> reports = members.stream()
-                    .map(member -> MemberReport.ask(client, member))
-                    .toList();
-            return CompletableFuture.allOf(reports.toArray(CompletableFuture[]::new))
-                    .thenApply(done ->
-                            reports.stream().map(CompletableFuture::join).toList());
-        });
+        return calls.status();
     }
 
     /** Promotes, demotes and removes members, as {@link Raft#change} does. */
@@ -218,78 +180,18 @@ public final class ClusterClient implements AutoCloseable {
         return requests.leadSilently(new Tasks.Transfer(id));
     }
 
-    /** Lets a member take a snapshot of its state; gives the index that it covers. */
+    /**
+     * Lets a member take a snapshot, as {@link Raft#snapshot} does; gives the index that it covers. Fails early if the member is
+     * silent for {@link Builder#requestTimeout}.
+     */
     public CompletableFuture<Long> snapshot(Member member) {
-        byte[] request = new ByteWriter().int64(LONGEST_SNAPSHOT.toNanos()).toByteArray();
-        return client.call(member.address(), CallKind.SNAPSHOT, request, LONGEST_SNAPSHOT)
-                .thenApply(answer -> {
-                    try {
-                        return new ByteReader(answer).int64("index");
-                    } catch (MalformedException e) {
-                        throw new CompletionException(e);
-                    }
-                });
+        return calls.snapshot(member.address());
     }
 
-    private byte[] call(String address, long session, Duration timeout) throws IOException {
-        byte[] request =
-                new ByteWriter().int64(session).int64(timeout.toNanos()).toByteArray();
-        CompletableFuture<byte[]> answer = client.call(address, CallKind.BACKUP, request, timeout);
-        try {
-            threads.await(answer);
-            return answer.get();
-        } catch (ExecutionException e) {
-            Throwable cause = e.getCause();
-            throw new IOException(cause == null ? e.toString() : cause.getMessage(), cause);
-        } catch (InterruptedException e) {
-            answer.cancel(false);
-            Thread.currentThread().interrupt();
-            throw new IOException("the thread was interrupted", e);
-        }
-    }
-
+    /** Closes the client. Open requests fail, and may be done or not. */
     @Override
     public void close() {
+        calls.close();
         route.close();
-    }
-
-    /** A snapshot's data, of which a member hands out a piece a request. */
-    private final class Pieces extends InputStream {
-        private final String address;
-        private final long session;
-        private long left;
-        private byte[] piece = {};
-        private int position;
-
-        Pieces(String address, long session, long length) {
-            this.address = address;
-            this.session = session;
-            this.left = length;
-        }
-
-        @Override
-        public int read() throws IOException {
-            byte[] one = new byte[1];
-            return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
-        }
-
-        @Override
-        public int read(byte[] target, int offset, int length) throws IOException {
-            if (position == piece.length && left > 0) {
-                piece = call(address, session, LONGEST_PIECE);
-                position = 0;
-                left -= piece.length;
-                if (piece.length == 0 || left < 0) {
-                    throw new EOFException(address + ": the snapshot has another length than it was said to have");
-                }
-            }
-            if (position == piece.length) {
-                return -1;
-            }
-            int count = Math.min(length, piece.length - position);
-            System.arraycopy(piece, position, target, offset, count);
-            position += count;
-            return count;
-        }
     }
 }

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /** Makes a node of a directory: goes on with what is there, or begins as the start mode says. */
@@ -322,25 +323,24 @@ final class DirectorySetup {
         String last = "nobody was asked";
         try (Caller caller = world.networks().caller(settings.channelCredentials)) {
             while (world.clock().nanoTime() - deadlineNanos < 0) {
-                int untrusted = 0;
-                for (String address : addresses) {
-                    CompletableFuture<byte[]> answer =
-                            caller.call(address, CallKind.DIALECT, new byte[0], DIALECT_TIMEOUT);
-                    MemberStart.await(world.threads(), answer);
-                    try {
-                        boolean same = new String(answer.join(), StandardCharsets.UTF_8)
-                                .equals(ClusterFile.dialectText(Dialect.RAFT_RS));
-                        return same ? Dialect.RAFT_RS : Dialect.NATIVE;
-                    } catch (CompletionException e) {
-                        if (isRaftify(e)) {
-                            return Dialect.RAFT_RS;
-                        }
-                        @Nullable Throwable cause = e.getCause();
-                        last = String.valueOf(cause == null ? e.getMessage() : cause.getMessage());
-                        untrusted += Wire.isUntrusted(e) ? 1 : 0;
+                AtomicLong untrusted = new AtomicLong();
+                CompletableFuture<Dialect> answer = StaggeredCalls.first(
+                        worker,
+                        addresses,
+                        StaggeredCalls.STEP_NANOS,
+                        address -> dialectAt(caller, address)
+                                .whenComplete((dialect, trouble) ->
+                                        untrusted.addAndGet(trouble != null && Wire.isUntrusted(trouble) ? 1 : 0)));
+                MemberStart.await(world.threads(), answer);
+                try {
+                    return answer.join();
+                } catch (CompletionException e) {
+                    if (e.getCause() instanceof IllegalArgumentException invalid) {
+                        throw invalid;
                     }
+                    last = Calls.text(e);
                 }
-                if (untrusted == addresses.size()) {
+                if (untrusted.get() == addresses.size()) {
                     throw new StartException(
                             StartException.Kind.REFUSED,
                             "the members " + addresses + " and this one do not accept each other's certificates: "
@@ -355,6 +355,17 @@ final class DirectorySetup {
         }
         throw new StartException(
                 StartException.Kind.UNREACHABLE, "none of the members " + addresses + " answers: " + last);
+    }
+
+    private static CompletableFuture<Dialect> dialectAt(Caller caller, String address) {
+        return caller.call(address, CallKind.DIALECT, new byte[0], DIALECT_TIMEOUT)
+                .thenApply(answer ->
+                        new String(answer, StandardCharsets.UTF_8).equals(ClusterFile.dialectText(Dialect.RAFT_RS))
+                                ? Dialect.RAFT_RS
+                                : Dialect.NATIVE)
+                .exceptionallyCompose(trouble -> Calls.is(CallException.Kind.UNKNOWN_METHOD, trouble)
+                        ? CompletableFuture.completedFuture(Dialect.RAFT_RS)
+                        : CompletableFuture.failedFuture(trouble));
     }
 
     private Ticket ticket(List<String> addresses, long incarnation, long deadlineNanos) throws StartException {

@@ -62,6 +62,7 @@ final class Engine<C, R extends @Nullable Object, S extends StateMachine<C, R>>
     private final SecondCluster secondCluster;
     private final CopyCheck copies = new CopyCheck(this);
     private final MemberRequests requests;
+    private final SnapshotRequests snapshotRequests;
     private final BackupSender backups;
     private final Events events = new Events();
     private final AtomicBoolean persisting = new AtomicBoolean();
@@ -105,9 +106,14 @@ final class Engine<C, R extends @Nullable Object, S extends StateMachine<C, R>>
                 world.threads().worker("coracle-timer-" + directory.path().getFileName(), this::onFailure));
         this.worker =
                 world.threads().worker("coracle-worker-" + directory.path().getFileName(), this::onFailure);
+        this.snapshotRequests =
+                new SnapshotRequests(this::local, this::members, route, settings.requestTimeout, electionNanos());
+        World.Worker backupWorker =
+                world.threads().worker("coracle-backup-" + directory.path().getFileName());
         this.backups = new BackupSender(
-                this,
-                world.threads().worker("coracle-backup-" + directory.path().getFileName()));
+                new BackupSource(snapshotRequests, this::openSnapshot, this::file, world.clock(), backupWorker),
+                world.clock(),
+                backupWorker);
         this.listeners = new Listeners(
                 this,
                 settings.listeners,
@@ -330,6 +336,10 @@ final class Engine<C, R extends @Nullable Object, S extends StateMachine<C, R>>
     /** Done when this member's own log says that it is one. */
     CompletableFuture<Done> membershipApplied() {
         return membershipApplied;
+    }
+
+    SnapshotRequests snapshotRequests() {
+        return snapshotRequests;
     }
 
     BackupSender backups() {

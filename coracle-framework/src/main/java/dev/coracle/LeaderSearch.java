@@ -74,15 +74,24 @@ final class LeaderSearch {
         addresses.remove(engine.file().address());
         Map<String, CompletableFuture<Long>> answers = new LinkedHashMap<>();
         addresses.forEach(address -> answers.put(address, engine.contacts().memberAt(address)));
-        var unused = CompletableFuture.allOf(answers.values().toArray(CompletableFuture[]::new))
-                .thenRun(() -> engine.worker().execute(() -> found(answers)));
+        CompletableFuture<?> all = CompletableFuture.allOf(answers.values().toArray(CompletableFuture[]::new));
+        var unused = all.thenRun(() -> engine.worker().execute(() -> warn(found(answers))));
+        // A silent address must not delay the use of those that have answered.
+        engine.schedule(
+                () -> {
+                    if (!all.isDone()) {
+                        found(answers);
+                    }
+                },
+                StaggeredCalls.STEP_NANOS);
     }
 
-    private void found(Map<String, CompletableFuture<Long>> answers) {
+    /** Uses the answers that have come so far; returns the members that gave them. */
+    private Set<Long> found(Map<String, CompletableFuture<Long>> answers) {
         List<String> answering = new ArrayList<>();
         Set<Long> known = new LinkedHashSet<>();
         answers.forEach((address, answer) -> {
-            long member = answer.join();
+            long member = answer.getNow(RawNode.NONE);
             if (member != RawNode.NONE && member != engine.id()) {
                 answering.add(address);
                 // Those that are where they were come first.
@@ -91,7 +100,6 @@ final class LeaderSearch {
                 }
             }
         });
-        warn(known);
         boolean isMember = engine.replica().membership().table().member(engine.id()) != null;
         if (isMember
                 && !answering.isEmpty()
@@ -107,6 +115,7 @@ final class LeaderSearch {
                             engine.requestDeadlineNanos())
                     .whenComplete((done, failure) -> reported(failure));
         }
+        return known;
     }
 
     /** Says now and then that there is no leader, and which voters do not answer. */

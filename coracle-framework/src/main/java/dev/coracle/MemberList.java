@@ -9,8 +9,9 @@ import java.util.List;
  * The members of a cluster, for its clients.
  *
  * @param leader the one that leads; {@link RawNode#NONE} if none is known to
+ * @param cluster {@link ClusterIdentity#UNKNOWN} from older members, whose list ends before it
  */
-record MemberList(long leader, List<Member> members) {
+record MemberList(long leader, List<Member> members, ClusterIdentity cluster) {
     private static final Member.Role[] ROLES = {Member.Role.LEADER, Member.Role.VOTER, Member.Role.LEARNER};
 
     /** A member's least bytes: id, role and the length of its address. */
@@ -25,12 +26,16 @@ record MemberList(long leader, List<Member> members) {
                 .orElse("");
     }
 
+    boolean isFromOlderMember() {
+        return cluster.id() == 0;
+    }
+
     byte[] encode() {
         ByteWriter out = new ByteWriter().int64(leader).int32(members.size());
         for (Member member : members) {
             out.int64(member.id()).int8(List.of(ROLES).indexOf(member.role())).text(member.address());
         }
-        return out.toByteArray();
+        return out.int64(cluster.id()).text(cluster.name()).toByteArray();
     }
 
     /** Reads a list; later versions may write more behind it. */
@@ -46,6 +51,11 @@ record MemberList(long leader, List<Member> members) {
                     id != 0 && !RawNode.isLocalThread(id), "id", Long.toUnsignedString(id) + " is no member's");
             members.add(new Member(id, in.text("address"), ROLES[role]));
         }
-        return new MemberList(leader, List.copyOf(members));
+        byte[] rest = in.rest();
+        ByteReader tail = new ByteReader(rest);
+        ClusterIdentity cluster = rest.length == 0
+                ? ClusterIdentity.UNKNOWN
+                : new ClusterIdentity(tail.int64("clusterId"), tail.text("clusterName"));
+        return new MemberList(leader, List.copyOf(members), cluster);
     }
 }

@@ -60,12 +60,13 @@ public record MemberReport(
 
     /** Asks a member for its report; gives one in any case. */
     static CompletableFuture<MemberReport> ask(Caller caller, Member member) {
-        CompletableFuture<byte[]> answer;
-        try {
-            answer = caller.call(member.address(), CallKind.STATUS, new byte[0], PATIENCE);
-        } catch (IllegalArgumentException e) {
-            return CompletableFuture.completedFuture(silent(member, String.valueOf(e.getMessage())));
-        }
+        return ask(caller, 0, member, PATIENCE);
+    }
+
+    /** The same for a client, whose caller does not add the cluster's id by itself. */
+    static CompletableFuture<MemberReport> ask(Caller caller, long clusterId, Member member, Duration patience) {
+        CompletableFuture<byte[]> answer =
+                Calls.send(caller, clusterId, member.address(), CallKind.STATUS, new byte[0], patience);
         return answer.handle((bytes, trouble) -> {
             try {
                 return trouble == null

@@ -6,13 +6,12 @@ import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.Check;
 import dev.coracle.raft.ConfState;
-import dev.coracle.raft.SnapshotMetadata;
 import dev.coracle.raft.Status;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
-/** What this member can be asked for, whoever leads: its state, a snapshot, and to lead no more. */
+/** What this member can be asked for, whoever leads: its state, and to lead no more. */
 final class MemberRequests {
     private final Engine<?, ?, ?> engine;
     private final Disk disk;
@@ -106,16 +105,6 @@ final class MemberRequests {
             reply.failed(engine.notRunning());
         } else {
             running.readAt(index, deadlineNanos, reply);
-        }
-    }
-
-    /** Takes a snapshot. */
-    void snapshot(long deadlineNanos, Reply<SnapshotMetadata> reply) {
-        RaftNode running = engine.node();
-        if (running == null) {
-            reply.failed(engine.notRunning());
-        } else {
-            running.snapshot(deadlineNanos, reply);
         }
     }
 

@@ -4,6 +4,7 @@ import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
 import dev.coracle.raft.RawNode;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** A member's own way to the leader: itself, or the member that it follows. */
@@ -61,6 +62,22 @@ final class MemberRoute extends Route {
         }
     }
 
+    /**
+     * Passes the request of a client or joiner to the leader, once, and returns the answer in the format of {@link Wire}. The
+     * sender repeats it if need be: unlike this member, which may be cut off, it can turn to another one.
+     */
+    CompletableFuture<byte[]> relay(LeaderTask<?> task, LocalNode local, long leftNanos) {
+        long leader = engine.leader();
+        String address = leader == RawNode.NONE ? null : engine.contacts().addressOf(leader);
+        if (address == null) {
+            return CompletableFuture.completedFuture(Wire.failure(
+                    new Failure(Failure.Kind.NO_LEADER, leader, Member.nameOf(engine.id()) + " knows no leader")));
+        }
+        byte[] request = Wire.request(task, false, Attempt.lessMargin(leftNanos));
+        return Calls.send(local.caller(), 0, address, task.kind(), request, Duration.ofNanos(leftNanos))
+                .exceptionally(trouble -> Wire.failure(Calls.leaderFailure(trouble, leader)));
+    }
+
     private <T extends @Nullable Object> void forward(
             Attempt<T> attempt, LocalNode local, long leader, long leftNanos) {
         String address = engine.contacts().addressOf(leader);
@@ -83,7 +100,7 @@ final class MemberRoute extends Route {
                         if (trouble != null && engine.protocol().isRaftify(trouble, address)) {
                             attempt.begin();
                         } else if (trouble != null) {
-                            attempt.failed(Wire.failure(trouble, leader));
+                            attempt.failed(Calls.leaderFailure(trouble, leader));
                         } else {
                             attempt.answered(answer, leader);
                         }

@@ -142,7 +142,9 @@ final class PeerRequests<C, R extends @Nullable Object> implements CallHandler, 
                 case CallKind.AWAIT_APPLIED -> awaitApplied(in.int64("index"), in.int64("leftNanos"), responder);
                 case CallKind.MEMBERS -> {
                     if (engine.file().dialect() == Dialect.NATIVE) {
-                        responder.answer(new MemberList(engine.leader(), engine.members()).encode());
+                        ClusterIdentity cluster = new ClusterIdentity(
+                                engine.file().clusterId(), engine.file().clusterName());
+                        responder.answer(new MemberList(engine.leader(), engine.members(), cluster).encode());
                     } else {
                         responder.refuse("a cluster of raft-rs's dialect takes no clients of this kind");
                     }
@@ -160,13 +162,15 @@ final class PeerRequests<C, R extends @Nullable Object> implements CallHandler, 
                 case CallKind.SNAPSHOT -> {
                     long leftNanos = in.int64("leftNanos");
                     ByteReader.require(leftNanos > 0, "leftNanos", leftNanos + " must be greater than 0");
-                    engine.requests()
-                            .snapshot(
+                    engine.snapshotRequests()
+                            .take(
                                     engine.nanoTime() + Math.min(leftNanos, MOST_NANOS),
                                     orRefusal(
                                             responder,
                                             snapshot -> responder.answer(new ByteWriter()
                                                     .int64(snapshot.index())
+                                                    // Tells this answer from an older member's.
+                                                    .bool(true)
                                                     .toByteArray())));
                 }
                 case CallKind.BACKUP -> engine.backups().handle(in, responder);
@@ -263,10 +267,12 @@ final class PeerRequests<C, R extends @Nullable Object> implements CallHandler, 
             }
         };
         LocalNode local = engine.local();
-        if (head.relayed()) {
-            new Attempt<>(engine.route(), task, deadlineNanos, reply).begin();
-        } else if (local == null) {
+        if (local == null) {
             reply.failed(engine.notRunning());
+        } else if (head.relayed() && local.node().view().leader() != engine.id()) {
+            var unused = engine.route()
+                    .relay(task, local, Math.min(head.leftNanos(), MOST_NANOS))
+                    .thenAccept(responder::answer);
         } else if (local.node().view().leader() != engine.id()) {
             // The caller took this node for the leader; if it knew better it would be asked again.
             reply.failed(local.notLeader(engine.leader()));

@@ -7,7 +7,6 @@ import dev.coracle.node.Reply;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.RawNode;
-import dev.coracle.raft.SnapshotMetadata;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
@@ -387,15 +386,17 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     }
 
     /**
-     * Takes a snapshot of this member's state, or waits for the one that is being taken; gives the index that it covers.
+     * Takes a snapshot of this member's state, within {@link RaftBuilder#requestTimeout}; gives the index that it covers. It
+     * covers everything that was acknowledged to anybody before the call, provided that this member reaches a leader. One that
+     * reaches none logs a warning, and takes a snapshot of what it knows to be committed.
      */
     public CompletableFuture<Long> snapshot() {
-        return takeSnapshot(settings.requestTimeout).thenApply(SnapshotMetadata::index);
-    }
-
-    private CompletableFuture<SnapshotMetadata> takeSnapshot(Duration timeout) {
-        Promise<SnapshotMetadata> promise = engine.newPromise();
-        engine.requests().snapshot(requests.deadline(timeout), requests.newAnswer(promise, 0));
+        Promise<Long> promise = engine.newPromise();
+        Reply<Long> answer = requests.newAnswer(promise, 0);
+        engine.snapshotRequests()
+                .take(
+                        requests.deadline(settings.requestTimeout),
+                        LeaderTask.onDone(answer, snapshot -> answer.done(snapshot.index())));
         return promise;
     }
 
@@ -411,16 +412,24 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * @throws IllegalStateException in a cluster of raft-rs's dialect, which has no backups
      */
     public void backup(OutputStream out) throws IOException, StorageException {
-        ClusterFile file = engine.file();
-        if (file.dialect() != Dialect.NATIVE) {
-            throw new IllegalStateException("a cluster of raft-rs's dialect has no backups");
+        if (dialect() != Dialect.NATIVE) {
+            throw new IllegalStateException(BackupSource.NO_BACKUPS);
         }
-        // What was acknowledged is applied here then.
-        await(read(state -> null));
-        SnapshotMetadata snapshot = await(takeSnapshot(Requests.LONGEST));
-        try (SnapshotStore.Source source = engine.openSnapshot(snapshot)) {
-            BackupHead head = BackupHead.of(engine.timeMillis(), file, snapshot, source.size(), snapshot.index());
-            Backup.write(head, source.data(), entries -> {}, out);
+        Promise<BackupSource.Opened> promise = engine.newPromise();
+        engine.backups()
+                .source()
+                .open(requests.deadline(Requests.LONGEST), requests.newAnswer(promise, 0), promise::fail);
+        BackupSource.Opened opened;
+        try {
+            opened = await(promise);
+        } catch (CompletionException e) {
+            if (e.getCause() instanceof StorageException unreadable) {
+                throw unreadable;
+            }
+            throw e;
+        }
+        try (SnapshotStore.Source source = opened.source()) {
+            Backup.write(opened.head(), source.data(), entries -> {}, out);
         }
     }
 

@@ -23,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
+ * <p>A client stays with the cluster that answers it first. It moves only to a restored or recovered cluster of the same name at
+ * one of the given addresses, when no known member of the old cluster answers, and logs a warning then.
+ *
  * <p>Clusters of raft-rs's dialect, and members of versions before this class, have no such clients.
  *
  * @param <C> the commands
@@ -34,6 +37,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
         private final Codec<C> commands;
         private final Codec<R> results;
         private final List<String> addresses = new ArrayList<>();
+        private String clusterName = "";
         private @Nullable ChannelCredentials credentials;
         private @Nullable Executor callbackExecutor;
         private Duration requestTimeout = Duration.ofSeconds(5);
@@ -59,6 +63,16 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
         public Builder<C, R> addresses(List<String> values) {
             values.forEach(value -> HostAndPort.require("addresses", value, 1));
             addresses.addAll(values);
+            return this;
+        }
+
+        /**
+         * Accepts only a cluster with this {@link RaftBuilder#clusterName}. By default the first cluster that answers is accepted.
+         *
+         * @throws IllegalArgumentException if the name is blank
+         */
+        public Builder<C, R> clusterName(String value) {
+            clusterName = ClusterIdentity.requireName(value);
             return this;
         }
 
@@ -128,7 +142,8 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
 
     private RaftClient(Builder<C, R> builder, World world) {
         route = new ClientRoute(
-                List.copyOf(builder.addresses),
+                builder.addresses,
+                builder.clusterName,
                 world.clock(),
                 world.networks().caller(builder.credentials),
                 world.threads().worker("coracle-client"));

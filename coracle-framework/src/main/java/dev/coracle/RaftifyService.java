@@ -233,8 +233,8 @@ final class RaftifyService<C, R extends @Nullable Object> implements RaftService
 
     @Override
     public void createSnapshot(Reply<Empty> reply) {
-        engine.requests()
-                .snapshot(
+        engine.snapshotRequests()
+                .take(
                         deadlineNanos(),
                         reply(index -> reply.done(new Empty()), failure -> reply.failed(failure.text())));
     }

@@ -5,14 +5,18 @@ import dev.coracle.node.Clock;
 import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Asks one address after the other for the same task, to be passed on to the leader, round after round until one answers
- * or the time is up. For a node that does not know the leader yet.
+ * or the time is up. For a node that does not know the leader yet. Silent addresses are passed over by a
+ * question without effects, so the task itself is sent to one address at a time.
  *
  * <p>What the leader refuses is refused. That an address refuses to be asked is the word of whoever listens there, perhaps
  * a node of another cluster since a member has moved away: it counts only if all do.
@@ -30,7 +34,12 @@ final class RelayedRequest<T extends @Nullable Object> {
     private final LeaderTask<T> task;
     private final long deadlineNanos;
     private final CompletableFuture<T> future = new CompletableFuture<>();
-    private int refusals;
+
+    /** The addresses, the one that was asked longest ago first. */
+    private final List<String> order;
+
+    private final Set<String> refusing = new HashSet<>();
+    private int tries;
 
     /** What was said last; what a member answered stays, whoever is silent afterwards. */
     private Failure last = new Failure(Failure.Kind.NO_LEADER, RawNode.NONE, "nobody was asked");
@@ -48,6 +57,7 @@ final class RelayedRequest<T extends @Nullable Object> {
         this.worker = worker;
         this.clock = clock;
         this.addresses = addresses;
+        this.order = new ArrayList<>(addresses);
         this.task = task;
         this.deadlineNanos = deadlineNanos;
     }
@@ -61,42 +71,60 @@ final class RelayedRequest<T extends @Nullable Object> {
             LeaderTask<T> task,
             long deadlineNanos) {
         RelayedRequest<T> around = new RelayedRequest<>(caller, worker, clock, addresses, task, deadlineNanos);
-        worker.execute(() -> around.ask(0));
+        worker.execute(around::choose);
         return around.future;
     }
 
-    private void ask(int position) {
+    private void choose() {
+        long turnNanos = turnNanos();
         if (future.isDone()) {
             return;
         }
-        long leftNanos = deadlineNanos - clock.nanoTime();
-        if (leftNanos <= 0) {
+        if (turnNanos <= 0 || order.isEmpty()) {
             future.completeExceptionally(new StartException(
                     StartException.Kind.UNREACHABLE,
                     "none of the members " + addresses + " could pass the request on to a leader in time: "
                             + last.text()));
-        } else if (position == addresses.size() && position > 0 && refusals == position) {
-            future.completeExceptionally(new StartException(StartException.Kind.REFUSED, last.text()));
-        } else if (position == addresses.size()) {
-            refusals = 0;
-            worker.schedule(() -> ask(0), PAUSE_NANOS);
+        } else if (order.size() == 1) {
+            ask(order.get(0));
         } else {
-            long turnNanos = Math.min(leftNanos, TURN_NANOS);
-            byte[] request = Wire.request(task, true, Attempt.lessMargin(turnNanos));
-            try {
-                var unused = caller.call(addresses.get(position), task.kind(), request, Duration.ofNanos(turnNanos))
-                        .whenComplete((answer, trouble) -> worker.execute(() -> take(answer, trouble, position)));
-            } catch (IllegalArgumentException e) {
-                goOn(LeaderTask.refused(String.valueOf(e.getMessage())), position);
-            }
+            // Any reaction will do: an address that fails this question quickly fails the request as quickly.
+            var unused = StaggeredCalls.first(
+                            worker,
+                            order,
+                            StaggeredCalls.STEP_NANOS,
+                            address -> Calls.send(
+                                            caller,
+                                            0,
+                                            address,
+                                            CallKind.DIALECT,
+                                            new byte[0],
+                                            Duration.ofNanos(turnNanos))
+                                    .handle((answer, trouble) -> address))
+                    .thenAccept(this::ask);
         }
     }
 
-    private void take(byte @Nullable [] answer, @Nullable Throwable trouble, int position) {
+    private long turnNanos() {
+        return Math.min(deadlineNanos - clock.nanoTime(), TURN_NANOS);
+    }
+
+    private void ask(String address) {
+        long turnNanos = Math.max(1, turnNanos());
+        byte[] request = Wire.request(task, true, Attempt.lessMargin(turnNanos));
+        try {
+            var unused = caller.call(address, task.kind(), request, Duration.ofNanos(turnNanos))
+                    .whenComplete((answer, trouble) -> worker.execute(() -> take(answer, trouble, address)));
+        } catch (IllegalArgumentException e) {
+            goOn(LeaderTask.refused(String.valueOf(e.getMessage())), address);
+        }
+    }
+
+    private void take(byte @Nullable [] answer, @Nullable Throwable trouble, String address) {
         if (answer == null) {
             Throwable cause = trouble == null ? new IllegalStateException("no answer") : trouble;
             Failure failure = Wire.failure(cause, RawNode.NONE);
-            goOn(answered && failure.certainty() != Failure.Certainty.NOT_DONE ? last : failure, position);
+            goOn(answered && failure.certainty() != Failure.Certainty.NOT_DONE ? last : failure, address);
             return;
         }
         Failure failure;
@@ -110,18 +138,28 @@ final class RelayedRequest<T extends @Nullable Object> {
         } catch (MalformedException e) {
             failure = new Failure(Failure.Kind.UNKNOWN, RawNode.NONE, "the answer cannot be read: " + e.getMessage());
         }
-        String text = addresses.get(position) + ": " + failure.text();
+        String text = address + ": " + failure.text();
         if (failure.certainty() == Failure.Certainty.NOT_DONE) {
             future.completeExceptionally(new StartException(StartException.Kind.REFUSED, text));
         } else {
             answered = true;
-            goOn(new Failure(failure.kind(), failure.leader(), text), position);
+            goOn(new Failure(failure.kind(), failure.leader(), text), address);
         }
     }
 
-    private void goOn(Failure failure, int position) {
-        refusals += failure.certainty() == Failure.Certainty.NOT_DONE ? 1 : 0;
+    private void goOn(Failure failure, String address) {
         last = failure;
-        ask(position + 1);
+        order.remove(address);
+        order.add(address);
+        if (failure.certainty() == Failure.Certainty.NOT_DONE) {
+            refusing.add(address);
+        } else {
+            refusing.remove(address);
+        }
+        if (refusing.containsAll(addresses)) {
+            future.completeExceptionally(new StartException(StartException.Kind.REFUSED, last.text()));
+        } else {
+            worker.schedule(this::choose, ++tries % order.size() == 0 ? PAUSE_NANOS : 0);
+        }
     }
 }

@@ -127,7 +127,7 @@ final class Wire {
     /** Reads an answer. */
     @SuppressWarnings("NullAway") // The result is null where the state machine's was, or beside a failure.
     static <T extends @Nullable Object> Answer<T> read(byte[] answer, LeaderTask<T> task) throws MalformedException {
-        if (answer.length > 1 && answer[0] == 0 && Byte.toUnsignedInt(answer[1]) == NULL_RESULT) {
+        if (isNullResult(answer)) {
             return new Answer<>(null, null, false);
         }
         ByteReader in = new ByteReader(answer);
@@ -137,6 +137,11 @@ final class Wire {
         }
         byte[] rest = in.rest();
         return new Answer<>(failure, null, rest.length > 0 && rest[0] == REFUSED_BY_LOG);
+    }
+
+    /** Tells whether an answer that looks like a failure stands for a null result. */
+    static boolean isNullResult(byte[] answer) {
+        return answer.length > 1 && answer[0] == 0 && Byte.toUnsignedInt(answer[1]) == NULL_RESULT;
     }
 
     /** Reads a failure; null if the answer is a result, which is read next. */

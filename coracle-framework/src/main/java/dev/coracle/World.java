@@ -328,6 +328,12 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
         }
 
         @Override
+        public CompletableFuture<byte[]> call(
+                long clusterId, String address, int kind, byte[] request, Duration timeout) {
+            return client.call(clusterId, address, kind, request, timeout);
+        }
+
+        @Override
         public RaftServiceClient raftService(String address) {
             return client.raftService(address);
         }

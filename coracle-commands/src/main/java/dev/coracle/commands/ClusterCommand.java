@@ -5,7 +5,6 @@ import dev.coracle.StartException;
 import dev.coracle.StoppedMember;
 import dev.coracle.node.FileDisk;
 import dev.coracle.node.StorageException;
-import io.grpc.ChannelCredentials;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -76,16 +75,16 @@ public final class ClusterCommand implements Runnable {
     int backup(
             @Parameters(paramLabel = "FILE", description = "The backup; there must be no such file.") Path file,
             @ArgGroup(multiplicity = "1") Origin origin,
-            @Mixin TlsOptions tls) {
+            @Mixin ClientOptions options) {
         return Work.run(spec, () -> {
-            write(file, origin, tls.credentials());
+            write(file, origin, options);
             spec.commandLine().getOut().printf("%s: %d bytes%n", file, Files.size(file));
             return ExitCode.OK;
         });
     }
 
     /** Writes a file that is there whole or not at all, and that the owner alone may read, as a data directory. */
-    private void write(Path file, Origin origin, ChannelCredentials credentials)
+    private void write(Path file, Origin origin, ClientOptions options)
             throws IOException, StartException, StorageException {
         if (Files.exists(file)) {
             throw new CommandFailedException(file + " is there: name another file, or move it away");
@@ -98,7 +97,7 @@ public final class ClusterCommand implements Runnable {
         try {
             try (Progress out = new Progress(
                     Files.newOutputStream(unfinished), spec.commandLine().getErr())) {
-                origin.backup(out, credentials);
+                origin.backup(out, options);
             }
             try (FileChannel channel = FileChannel.open(unfinished, StandardOpenOption.WRITE)) {
                 channel.force(true);
@@ -122,15 +121,14 @@ public final class ClusterCommand implements Runnable {
         @Option(names = "--from", paramLabel = "DIR", description = "The data directory of a member that does not run.")
         private @Nullable Path directory;
 
-        void backup(OutputStream out, ChannelCredentials credentials)
-                throws IOException, StartException, StorageException {
+        void backup(OutputStream out, ClientOptions options) throws IOException, StartException, StorageException {
             if (directory != null) {
                 try (StoppedMember member = StoppedMember.open(directory)) {
                     member.backup(out);
                 }
                 return;
             }
-            try (ClusterClient client = ClusterClient.open(addresses, credentials)) {
+            try (ClusterClient client = options.open(addresses)) {
                 client.backup(out);
             }
         }

@@ -26,11 +26,11 @@ final class RunningCluster {
     private List<String> addresses = List.of();
 
     @Mixin
-    private TlsOptions tls;
+    private ClientOptions client;
 
     /** Connects, and does what the command is to do; returns its exit status. */
     int run(Task task) throws IOException {
-        try (ClusterClient cluster = ClusterClient.open(addresses, tls.credentials())) {
+        try (ClusterClient cluster = client.open(addresses)) {
             return task.run(cluster);
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(String.valueOf(e.getMessage()).replaceFirst("^address: ", "--at: "), e);

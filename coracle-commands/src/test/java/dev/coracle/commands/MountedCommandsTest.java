@@ -63,6 +63,12 @@ class MountedCommandsTest {
                 .start()) {
             raft.propose("two chairs").join();
             assertThat(run("cluster", "status", "--at", raft.raftAddress())).isZero();
+            assertThat(run("cluster", "members", "--at", raft.raftAddress(), "--cluster-name", "default"))
+                    .isZero();
+            String backup = directory.resolve("backup").toString();
+            assertThat(run("cluster", "backup", backup, "--at", raft.raftAddress(), "--cluster-name", "other"))
+                    .isOne();
+            assertThat(output).contains("\"other\" is not the name of the cluster there");
             assertThat(run("describe", "node", raft.raftAddress())).isZero();
             assertThat(output)
                     .startsWith("Outline\n  node_id      1\n  leader_id    1\n")

@@ -1,0 +1,29 @@
+package dev.coracle.commands;
+
+import dev.coracle.ClusterClient;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** The options of a command's client, apart from its addresses. */
+final class ClientOptions {
+    @Option(
+            names = "--cluster-name",
+            paramLabel = "NAME",
+            description = "Talks only to a running cluster of this name (default: the first that answers).")
+    private @Nullable String clusterName;
+
+    @Mixin
+    private TlsOptions tls;
+
+    ClusterClient open(List<String> addresses) throws IOException {
+        ClusterClient.Builder client =
+                ClusterClient.builder().addresses(addresses).tls(tls.credentials());
+        if (clusterName != null) {
+            client.clusterName(clusterName);
+        }
+        return client.open();
+    }
+}

@@ -1,0 +1,81 @@
+package dev.coracle;
+
+import dev.coracle.ByteReader.MalformedException;
+import dev.coracle.node.Failure;
+import dev.coracle.raft.RawNode;
+import dev.coracle.transport.grpc.CallException;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Function;
+
+/** Helpers for calls whose every failure is reported through the future. */
+final class Calls {
+    /** Decodes an answer. */
+    interface Decoder<T> {
+        T decode(byte[] answer) throws MalformedException;
+    }
+
+    private Calls() {}
+
+    /**
+     * Sends a request. An invalid address, which may come from another member, counts as unreachable.
+     *
+     * @param clusterId 0 leaves it to the caller: a member's names its own cluster, a client's none
+     */
+    static CompletableFuture<byte[]> send(
+            Caller caller, long clusterId, String address, int kind, byte[] request, Duration timeout) {
+        try {
+            return clusterId == 0
+                    ? caller.call(address, kind, request, timeout)
+                    : caller.call(clusterId, address, kind, request, timeout);
+        } catch (IllegalArgumentException e) {
+            return CompletableFuture.failedFuture(
+                    new CallException(CallException.Kind.UNREACHABLE, false, address + ": " + e.getMessage()));
+        }
+    }
+
+    /** Asks a member for the members and their leader. */
+    static CompletableFuture<MemberList> members(Caller caller, long clusterId, String address, Duration timeout) {
+        return send(caller, clusterId, address, CallKind.MEMBERS, new byte[0], timeout)
+                .thenApply(decoding(address, MemberList::decode));
+    }
+
+    /** A stage of a future that decodes an answer. */
+    static <T> Function<byte[], T> decoding(String address, Decoder<T> decoder) {
+        return answer -> {
+            try {
+                return decoder.decode(answer);
+            } catch (MalformedException e) {
+                throw new CompletionException(
+                        new IOException(address + ": the answer cannot be read: " + e.getMessage(), e));
+            }
+        };
+    }
+
+    /** Removes the wrapper that dependent futures add to a failure. */
+    static Throwable cause(Throwable trouble) {
+        Throwable cause = trouble.getCause();
+        return trouble instanceof CompletionException && cause != null ? cause : trouble;
+    }
+
+    static String text(Throwable trouble) {
+        return Wire.failure(trouble, RawNode.NONE).text();
+    }
+
+    static boolean is(CallException.Kind kind, Throwable trouble) {
+        return cause(trouble) instanceof CallException call && call.kind() == kind;
+    }
+
+    static boolean isOtherCluster(Throwable trouble) {
+        return cause(trouble) instanceof CallException call && call.isOtherCluster();
+    }
+
+    /** Why a call to the leader failed. Another cluster at its address only means that the leader is elsewhere. */
+    static Failure leaderFailure(Throwable trouble, long leader) {
+        return isOtherCluster(trouble)
+                ? new Failure(Failure.Kind.NO_LEADER, leader, text(trouble))
+                : Wire.failure(trouble, leader);
+    }
+}

@@ -1,0 +1,117 @@
+package dev.coracle;
+
+import dev.coracle.node.Failure;
+import dev.coracle.node.RaftNode;
+import dev.coracle.node.Reply;
+import dev.coracle.raft.SnapshotMetadata;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Takes the snapshots that somebody asks this member for. A linearizable read comes first, so that the member has applied
+ * everything that was acknowledged before the request; the node's snapshot then covers all that it has applied.
+ */
+final class SnapshotRequests {
+    private static final Logger LOG = LoggerFactory.getLogger(Raft.class);
+
+    private final Supplier<@Nullable LocalNode> running;
+    private final Supplier<List<Member>> members;
+    private final Route route;
+    private final long requestNanos;
+
+    /** How long a snapshot waits for an election. */
+    private final long patienceNanos;
+
+    SnapshotRequests(
+            Supplier<@Nullable LocalNode> running,
+            Supplier<List<Member>> members,
+            Route route,
+            Duration requestTimeout,
+            long electionNanos) {
+        this.running = running;
+        this.members = members;
+        this.route = route;
+        this.requestNanos =
+                Collections.min(List.of(requestTimeout, Requests.LONGEST)).toNanos();
+        this.patienceNanos = Math.min(3 * electionNanos, requestNanos / 2);
+    }
+
+    /** Takes a snapshot of everything that was acknowledged before; fails without a leader. */
+    void takeComplete(long deadlineNanos, Reply<SnapshotMetadata> reply) {
+        LocalNode local = running.get();
+        if (local == null) {
+            reply.failed(route.notRunning());
+            return;
+        }
+        RaftNode node = local.node();
+        node.read(
+                within(requestNanos, deadlineNanos),
+                LeaderTask.onDone(reply, index -> node.snapshot(deadlineNanos, reply)));
+    }
+
+    /** The same, except that a member that reaches no leader settles for what it knows to be committed. */
+    void take(long deadlineNanos, Reply<SnapshotMetadata> reply) {
+        LocalNode local = running.get();
+        if (local == null) {
+            reply.failed(route.notRunning());
+            return;
+        }
+        local.node().read(within(patienceNanos, deadlineNanos), new Reply<>() {
+            @Override
+            public void done(Long index) {
+                local.node().snapshot(deadlineNanos, reply);
+            }
+
+            @Override
+            public void failed(Failure failure) {
+                if (failure.kind() == Failure.Kind.STOPPED) {
+                    reply.failed(failure);
+                } else {
+                    takeUnconfirmed(local, deadlineNanos, reply);
+                }
+            }
+        });
+    }
+
+    /** A failed read does not tell a missing leader from a lagging member, so the others are asked whether they lead. */
+    private void takeUnconfirmed(LocalNode local, long deadlineNanos, Reply<SnapshotMetadata> reply) {
+        List<CompletableFuture<Boolean>> leading =
+                members.get().stream().map(member -> leads(local, member)).toList();
+        var unused = CompletableFuture.allOf(leading.toArray(CompletableFuture[]::new))
+                .thenRun(() -> {
+                    if (leading.stream().anyMatch(CompletableFuture::join)) {
+                        takeComplete(deadlineNanos, reply);
+                    } else {
+                        LOG.warn(
+                                "{} reaches no leader: its snapshot covers only what it knows to be committed",
+                                Member.nameOf(local.node().id()));
+                        local.node().snapshot(deadlineNanos, reply);
+                    }
+                });
+    }
+
+    private CompletableFuture<Boolean> leads(LocalNode local, Member member) {
+        boolean believed = local.node().view().leader() == member.id();
+        if (member.id() == local.node().id()) {
+            return CompletableFuture.completedFuture(believed);
+        }
+        return Calls.members(
+                        local.caller(), local.file().clusterId(), member.address(), Duration.ofNanos(patienceNanos / 2))
+                .handle((list, trouble) -> trouble == null
+                        ? list.leader() == member.id()
+                        // Older versions and raftify refuse the question, which shows at least that they run.
+                        : believed
+                                && Calls.leaderFailure(trouble, member.id()).certainty() == Failure.Certainty.NOT_DONE);
+    }
+
+    private long within(long nanos, long deadlineNanos) {
+        long now = route.nanoTime();
+        return now + Math.min(nanos, deadlineNanos - now);
+    }
+}

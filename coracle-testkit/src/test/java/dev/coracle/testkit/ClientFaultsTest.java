@@ -1,0 +1,231 @@
+package dev.coracle.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.coracle.ClientSession;
+import dev.coracle.ClusterClient;
+import dev.coracle.Codec;
+import dev.coracle.Member;
+import dev.coracle.RaftClient;
+import dev.coracle.StateMachine;
+import dev.coracle.World;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Clients, snapshots and backups beside members that are frozen, cut off or slow. All times are simulated. */
+class ClientFaultsTest {
+    private static final Duration SECOND = Duration.ofSeconds(1);
+    private static final Duration LONG = Duration.ofSeconds(60);
+
+    /** Holds the last command. */
+    private static final class Register implements StateMachine<String, String> {
+        private String value = "";
+
+        @Override
+        public String apply(String command) {
+            value = command;
+            return value;
+        }
+
+        @Override
+        public PinnedState snapshot() {
+            byte[] pinned = value.getBytes(StandardCharsets.UTF_8);
+            return out -> out.write(pinned);
+        }
+
+        @Override
+        public void restore(InputStream in) throws IOException {
+            value = new String(in.readAllBytes(), StandardCharsets.UTF_8);
+        }
+    }
+
+    private SimulatedCluster<String, String> cluster;
+    private int leader;
+    private int follower;
+
+    @BeforeEach
+    void start() {
+        cluster = new SimulatedCluster<>(
+                1, Register::new, Codec.utf8(), Codec.utf8(), builder -> builder.requestTimeout(Duration.ofSeconds(5)));
+        for (int host = 0; host < 3; host++) {
+            cluster.addHost();
+        }
+        for (int host = 0; host < 3; host++) {
+            cluster.startFirst(host, 3);
+        }
+        cluster.run(SECOND);
+        leader = cluster.leader();
+        follower = (leader + 1) % 3;
+    }
+
+    @AfterEach
+    void close() {
+        cluster.close();
+    }
+
+    private World clientWorld() {
+        return cluster.host(cluster.addHost())
+                .boot(
+                        cluster.network(),
+                        turned -> {},
+                        done -> assertThat(cluster.runUntil(done, LONG)).isTrue())
+                .world();
+    }
+
+    private List<String> addressesFrom(int host) {
+        return List.of(cluster.address(host), cluster.address((host + 1) % 3), cluster.address((host + 2) % 3));
+    }
+
+    private RaftClient<String, String> client(int firstHost) {
+        return RaftClient.builder(Codec.utf8(), Codec.utf8())
+                .addresses(addressesFrom(firstHost))
+                .open(clientWorld());
+    }
+
+    private ClusterClient operator(int firstHost) {
+        return ClusterClient.builder().addresses(addressesFrom(firstHost)).open(clientWorld());
+    }
+
+    private Member member(int host) {
+        return Member.voter(host + 1, cluster.address(host));
+    }
+
+    private void assertSucceedsSoon(CompletableFuture<?> request) {
+        cluster.runUntilDone(request, SECOND);
+        assertThat(request).isCompleted();
+    }
+
+    @Test
+    void aFrozenFirstAddressDelaysNobodyForLong() throws IOException {
+        cluster.pause(follower, LONG);
+        assertSucceedsSoon(client(follower).propose("one"));
+        assertSucceedsSoon(operator(follower).members());
+        Duration before = cluster.time();
+        operator(follower).backup(new ByteArrayOutputStream());
+        assertThat(cluster.time().minus(before)).isLessThan(SECOND);
+
+        int joiner = cluster.addHost();
+        cluster.startJoining(joiner, List.of(follower, leader));
+        assertThat(cluster.runUntil(() -> cluster.member(leader).members().size() == 4, SECOND))
+                .isTrue();
+    }
+
+    @Test
+    void aClientLeavesALeaderThatIsCutOff() {
+        RaftClient<String, String> client = client(leader);
+        client.propose("one").join();
+        cluster.cut(follower, leader);
+        cluster.cut((leader + 2) % 3, leader);
+        cluster.runUntil(() -> !cluster.member(leader).isLeader(), LONG);
+        assertSucceedsSoon(client.propose("two"));
+    }
+
+    @Test
+    void busyAndIdleClientsLeaveAFrozenLeader() {
+        ClientSession<String, String> session = client(leader).openSession().join();
+        RaftClient<String, String> idle = client(leader);
+        idle.propose("one").join();
+        cluster.pause(leader, LONG);
+        assertSucceedsSoon(session.propose("two"));
+        cluster.run(SECOND);
+        assertSucceedsSoon(idle.propose("three"));
+    }
+
+    @Test
+    void aFollowerRelaysToALeaderThatTheClientCannotReach() {
+        RaftClient<String, String> client = client(leader);
+        cluster.cut(cluster.hosts() - 1, leader);
+        assertThat(client.propose("one").join()).isEqualTo("one");
+        assertSucceedsSoon(client.propose("two"));
+    }
+
+    @Test
+    void aSlowRequestIsNotRepeatedWhileItsMemberAnswers() {
+        ClientSession<String, String> session = client(leader).openSession().join();
+        long before = cluster.member(leader).status().lastIndex();
+        for (int host : List.of(follower, (leader + 2) % 3)) {
+            cluster.host(host).hangDisk(3 * SECOND.toNanos());
+        }
+        session.propose("one").join();
+        assertThat(cluster.member(leader).status().lastIndex()).isEqualTo(before + 1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true,true", "true,false", "false,true", "false,false"})
+    void snapshotsAndBackupsDoNotSettleForASnapshotInProgress(boolean atLeader, boolean remote) throws Exception {
+        int host = atLeader ? leader : follower;
+        ClusterClient operator = operator(host);
+        cluster.host(host).setSlowSnapshots(SECOND.toNanos());
+        cluster.member(leader).propose("earlier").join();
+        CompletableFuture<Long> earlier = cluster.member(host).snapshot();
+        cluster.run(Duration.ofMillis(20));
+        long index =
+                cluster.member(leader).proposeWithIndex("acknowledged").join().index();
+        assertThat(earlier).isNotDone();
+
+        CompletableFuture<Long> snapshot =
+                remote ? operator.snapshot(member(host)) : cluster.member(host).snapshot();
+        ByteArrayOutputStream backup = new ByteArrayOutputStream();
+        if (remote) {
+            operator.backup(backup);
+        } else {
+            cluster.member(host).backup(backup);
+        }
+        assertThat(backup.toString(StandardCharsets.ISO_8859_1)).contains("acknowledged");
+        assertThat(snapshot.join()).isGreaterThanOrEqualTo(index);
+    }
+
+    @Test
+    void aLaggingFollowerCatchesUpBeforeItsSnapshot() {
+        cluster.cut(leader, follower);
+        long index = cluster.member(leader).proposeWithIndex("one").join().index();
+        cluster.after(Duration.ofMillis(50), cluster::mend);
+        assertThat(cluster.member(follower).snapshot().join()).isGreaterThanOrEqualTo(index);
+    }
+
+    @Test
+    void aMemberWithoutALeaderStillTakesASnapshot() {
+        long index = cluster.member(leader).proposeWithIndex("one").join().index();
+        cluster.crash(follower);
+        cluster.crash((leader + 2) % 3);
+        assertThat(cluster.member(leader).snapshot().join()).isGreaterThanOrEqualTo(index);
+    }
+
+    @Test
+    void aBackupComesFromAnotherMemberWhenADiskHangs() throws IOException {
+        cluster.member(leader).propose("acknowledged").join();
+        cluster.run(SECOND);
+        cluster.host(follower).hangDisk(10 * LONG.toNanos());
+        ByteArrayOutputStream backup = new ByteArrayOutputStream();
+        operator(follower).backup(backup);
+        assertThat(backup.toString(StandardCharsets.ISO_8859_1)).contains("acknowledged");
+    }
+
+    @Test
+    void anOperatorsRequestsEndAtAFrozenMemberAndAtClose() {
+        ClusterClient operator = operator(leader);
+        operator.transferLeadership(leader + 1).join();
+        cluster.pause(follower, LONG);
+        CompletableFuture<Long> snapshot = operator.snapshot(member(follower));
+        cluster.runUntilDone(snapshot, Duration.ofSeconds(12));
+        assertThat(snapshot).isCompletedExceptionally();
+
+        cluster.pause(leader, LONG);
+        List<CompletableFuture<?>> open =
+                List.of(operator.members(), operator.status(), operator.snapshot(member(leader)), operator.remove(9));
+        cluster.run(SimulatedCluster.TICK);
+        operator.close();
+        cluster.run(SimulatedCluster.TICK);
+        assertThat(open).allMatch(CompletableFuture::isCompletedExceptionally);
+    }
+}
