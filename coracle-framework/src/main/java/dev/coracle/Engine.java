@@ -747,7 +747,8 @@ final class Engine<C, R extends @Nullable Object, S extends StateMachine<C, R>>
             worker.close();
             backups.close();
             if (usesMachine) {
-                machine.end();
+                RaftNode ended = node;
+                machine.end(ended != null && ended.hasAbandonedStateMachine());
             }
         } finally {
             // Whatever failed before: as long as it is locked, no other node of this process can have it.

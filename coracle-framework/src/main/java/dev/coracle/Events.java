@@ -16,7 +16,6 @@ final class Events {
     private RoleName role = RoleName.FOLLOWER;
     private long elections;
     private long leaderChanges;
-    private long leaderApplied;
 
     private final AtomicLongArray failedCommands = new AtomicLongArray(KINDS.length);
     private final AtomicLong failedReads = new AtomicLong();
@@ -33,11 +32,6 @@ final class Events {
         if (leader != RawNode.NONE) {
             leaderChanges++;
         }
-    }
-
-    /** A leader has said up to where it has applied the log. It does so although this member needs a snapshot first. */
-    void leaderHasApplied(long index) {
-        leaderApplied = Math.max(leaderApplied, index);
     }
 
     /** A command of the application failed. Any thread may call. */
@@ -60,7 +54,7 @@ final class Events {
             }
         }
         return new MemberActivity(
-                Math.max(status.leaderCommit(), leaderApplied),
+                status.leaderCommit(),
                 status.pendingProposals(),
                 status.openRequestBytes(),
                 status.outstandingWrites(),

@@ -9,7 +9,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -44,13 +43,13 @@ final class HashCheck implements HeartbeatNotes {
     private final HashChain chain;
     private final LongSupplier id;
     private final Supplier<Replica.Membership> membership;
-    private final LongConsumer leaderApplied;
 
     // As a follower.
     private @Nullable Claim claimed;
     private @Nullable Point report;
     private @Nullable Difference difference;
     private int restores;
+    private long leaderApplied;
 
     /** As a leader: up to where each member has what this one has, and who has something else. */
     private final Map<Long, Long> agreed = new HashMap<>();
@@ -64,13 +63,16 @@ final class HashCheck implements HeartbeatNotes {
      * @param chain of this member
      * @param id this member's
      * @param membership whose reports count
-     * @param leaderApplied hears up to where a leader says that it has applied the log
      */
-    HashCheck(HashChain chain, LongSupplier id, Supplier<Replica.Membership> membership, LongConsumer leaderApplied) {
+    HashCheck(HashChain chain, LongSupplier id, Supplier<Replica.Membership> membership) {
         this.chain = chain;
         this.id = id;
         this.membership = membership;
-        this.leaderApplied = leaderApplied;
+    }
+
+    @Override
+    public long knownCommit() {
+        return leaderApplied;
     }
 
     @Override
@@ -127,7 +129,7 @@ final class HashCheck implements HeartbeatNotes {
     // ---- the follower
 
     private void onClaim(long leader, Point leaders, long confirmed) {
-        leaderApplied.accept(leaders.index());
+        leaderApplied = Math.max(leaderApplied, leaders.index());
         if (leaders.origin() != chain.origin()) {
             chain.follow(leaders);
             return;

@@ -50,13 +50,23 @@ final class InitialState {
 
     private boolean changed;
 
+    /** Whether a closed member has left a thread in the machine. That thread may change it at any time, and hold the lock. */
+    private volatile boolean abandoned;
+
     /**
      * Lets a member use the machine, and resets it if an earlier member has changed it.
      *
      * @param hasSnapshot whether the member begins by restoring a snapshot, so that it can do without the reset
-     * @throws StartException if the machine must be reset and cannot be
+     * @throws StartException if the machine must be reset and cannot be, or was abandoned
      */
-    synchronized void begin(StateMachine<?, ?> machine, boolean hasSnapshot) throws StartException {
+    void begin(StateMachine<?, ?> machine, boolean hasSnapshot) throws StartException {
+        if (abandoned) {
+            throw refused("it was hanging when that member closed", null);
+        }
+        use(machine, hasSnapshot);
+    }
+
+    private synchronized void use(StateMachine<?, ?> machine, boolean hasSnapshot) throws StartException {
         if (users.get() > 0) {
             // Only a machine without a state can be shared.
             LOG.warn(
@@ -118,8 +128,11 @@ final class InitialState {
         changed = true;
     }
 
-    /** Notes that a member which used the machine is down. */
-    void end() {
+    /** Notes that a member which used the machine is down, and whether it has left a thread in it. */
+    void end(boolean hanging) {
+        if (hanging) {
+            abandoned = true;
+        }
         users.decrementAndGet();
     }
 }

@@ -5,6 +5,7 @@ import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.Status;
+import java.util.Comparator;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -75,35 +76,43 @@ record LocalNode(
      */
     void handOver(List<Long> voters, long deadlineNanos, Reply<?> reply) {
         node.status(deadlineNanos, LeaderTask.onDone(reply, status -> {
-            Status.PeerProgress best = null;
-            for (Status.PeerProgress peer : status.raft().progress()) {
-                // To one that has just gone, or is far behind, nothing is replicated.
-                boolean candidate = peer.id() != node.id()
-                        && voters.contains(peer.id())
-                        && peer.recentlyActive()
-                        && peer.state().equals(REPLICATING);
-                if (candidate && (best == null || peer.match() > best.match())) {
-                    best = peer;
-                }
-            }
-            if (best == null) {
+            // To one that has just gone, or is far behind, nothing is replicated.
+            List<Long> candidates = status.raft().progress().stream()
+                    .filter(peer -> peer.id() != node.id()
+                            && voters.contains(peer.id())
+                            && peer.recentlyActive()
+                            && peer.state().equals(REPLICATING))
+                    .sorted(Comparator.comparingLong(Status.PeerProgress::match).reversed())
+                    .map(Status.PeerProgress::id)
+                    .toList();
+            if (candidates.isEmpty()) {
                 reply.failed(new Failure(
                         Failure.Kind.TRANSFERRING,
                         node.id(),
                         "no other voter answers the leader, " + Member.nameOf(node.id()) + ", that could take over"));
                 return;
             }
-            node.transferLeadership(best.id(), deadlineNanos, new Reply<>() {
-                @Override
-                public void done(Long leader) {
-                    reply.failed(notLeader(leader));
-                }
+            transferToFirst(candidates, deadlineNanos, reply);
+        }));
+    }
 
-                @Override
-                public void failed(Failure failure) {
+    /** Tries the candidates in turn: one whose disk is full or whose state machine stalls does not take over. */
+    private void transferToFirst(List<Long> candidates, long deadlineNanos, Reply<?> reply) {
+        node.transferLeadership(candidates.get(0), deadlineNanos, new Reply<>() {
+            @Override
+            public void done(Long leader) {
+                reply.failed(notLeader(leader));
+            }
+
+            @Override
+            public void failed(Failure failure) {
+                boolean declined = failure.kind() == Failure.Kind.REFUSED_TRANSFER && failure.leader() == node.id();
+                if (declined && candidates.size() > 1) {
+                    transferToFirst(candidates.subList(1, candidates.size()), deadlineNanos, reply);
+                } else {
                     reply.failed(new Failure(Failure.Kind.TRANSFERRING, failure.leader(), failure.text()));
                 }
-            });
-        }));
+            }
+        });
     }
 }

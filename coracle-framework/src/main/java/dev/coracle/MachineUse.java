@@ -30,9 +30,9 @@ final class MachineUse<C, R extends @Nullable Object> implements StateMachine<C,
         initial.keep(machine);
     }
 
-    /** Ends a use that has begun. */
-    void end() {
-        initial.end();
+    /** Ends a use that has begun; see {@link InitialState#end}. */
+    void end(boolean hanging) {
+        initial.end(hanging);
     }
 
     @Override

@@ -8,8 +8,10 @@ import dev.coracle.raft.Check;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.Status;
 import java.io.IOException;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 /** What this member can be asked for, whoever leads: its state, and to lead no more. */
 final class MemberRequests {
@@ -69,7 +71,9 @@ final class MemberRequests {
                     raft.configuration(),
                     raft.progress(),
                     engine.members(),
-                    engine.secondCluster().warnings(),
+                    Stream.of(engine.secondCluster().warnings(), status.warnings())
+                            .flatMap(List::stream)
+                            .toList(),
                     engine.events().activity(status)));
         }));
     }

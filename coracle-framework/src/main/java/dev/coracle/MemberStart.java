@@ -216,13 +216,17 @@ final class MemberStart<C, R extends @Nullable Object, S extends StateMachine<C,
             // Snapshots bound a log in memory, and cost no disk.
             builder.snapshotGrowthPercent(0);
         }
+        if (settings.snapshotEntries > 0) {
+            builder.snapshotEntries(settings.snapshotEntries);
+        }
+        if (settings.snapshotBytesGiven) {
+            builder.snapshotBytes(settings.snapshotBytes);
+        }
         return builder.id(file.id())
                 .priority(settings.priority)
                 .tickNanos(engine.tickNanos())
                 .electionTicks(settings.electionTicks)
                 .heartbeatTicks(settings.heartbeatTicks)
-                .snapshotEntries(settings.snapshotEntries)
-                .snapshotBytes(settings.snapshotBytes)
                 .snapshotIntervalNanos(settings.snapshotInterval.toNanos())
                 .catchUpEntries(settings.catchUpEntries)
                 // The framework's own commands are small, and must fit, too.

@@ -37,8 +37,7 @@ final class NativeMembership implements MembershipProtocol {
     public void configure(NodeConfig.Builder config, ClusterFile file) {
         Replica<?, ?> replica = engine.replica();
         config.bootstrap(bootstrap(file))
-                .heartbeatNotes(new HashCheck(
-                        replica.hash(), engine::id, replica::membership, engine.events()::leaderHasApplied));
+                .heartbeatNotes(new HashCheck(replica.hash(), engine::id, replica::membership));
     }
 
     private static List<Bootstrap.Peer> bootstrap(ClusterFile file) {

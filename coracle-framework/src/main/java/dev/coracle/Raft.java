@@ -481,7 +481,8 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     /**
      * Stops the node and waits until it is down. If it leads it hands leadership over first, for which it takes no longer
      * than an election timeout or a request. Requests under way fail: as stopped, or as unknown if they are in the log.
-     * May be called again; not by a query or by the state machine, for which it would wait.
+     * For a state machine that hangs it waits five seconds, and as long for a snapshot that is being written; that state
+     * machine cannot be started again. May be called again; not by a query or by the state machine, for which it would wait.
      */
     @Override
     public void close() {

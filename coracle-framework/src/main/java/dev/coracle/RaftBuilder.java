@@ -153,7 +153,8 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
 
     /**
      * How much this member is to lead, compared with the others: a member votes for no candidate of a lower priority whose
-     * log is not longer than its own. No leader is replaced for it. Default 0, for each member its own.
+     * log is not longer than its own. No leader is replaced for it, and it does not count in a transfer or while this
+     * member could not serve as a leader. Default 0, for each member its own.
      */
     public RaftBuilder<C, R, S> priority(long value) {
         settings.priority = value;
@@ -255,9 +256,9 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * After how many entries a snapshot is taken. Greater than 0, default 50,000. Once a snapshot takes more than 4 MiB, the
-     * next one also waits until the log has grown by half as much: a state that grows would be written again and again
-     * otherwise. A restart restores the snapshot and applies that much more at most.
+     * After how many entries a snapshot is taken. Greater than 0. A value that is set counts exactly. The default is 50,000,
+     * but once a snapshot takes more than 4 MiB, it also waits until the log has grown by half as much: a state that grows
+     * would be written again and again otherwise.
      */
     public RaftBuilder<C, R, S> snapshotEntries(long value) {
         settings.require(value > 0, "snapshotEntries", value, "must be greater than 0");
@@ -272,6 +273,7 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     public RaftBuilder<C, R, S> snapshotBytes(long value) {
         settings.require(value > 0, "snapshotBytes", value, "must be greater than 0");
         settings.snapshotBytes = value;
+        settings.snapshotBytesGiven = true;
         return this;
     }
 

@@ -77,8 +77,12 @@ final class Settings<C, R extends @Nullable Object, S extends StateMachine<C, R>
     Duration tickInterval = Duration.ofMillis(100);
     int electionTicks = 10;
     int heartbeatTicks = 1;
-    long snapshotEntries = 50_000;
+
+    /** 0 leaves it to the node, whose default also waits for the log to grow. */
+    long snapshotEntries;
+
     long snapshotBytes = 64 << 20;
+    boolean snapshotBytesGiven;
     Duration snapshotInterval = Duration.ZERO;
     int catchUpEntries = 5_000;
     boolean olderMembers;

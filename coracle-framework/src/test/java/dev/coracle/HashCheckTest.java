@@ -19,15 +19,11 @@ class HashCheckTest {
         final long id;
         final HashChain chain = new HashChain();
         final HashCheck check;
-        long leaderApplied;
 
         Node(long id) {
             this.id = id;
             check = new HashCheck(
-                    chain,
-                    () -> id,
-                    () -> new Replica.Membership(chain.index(), MemberTable.EMPTY, configuration),
-                    index -> leaderApplied = index);
+                    chain, () -> id, () -> new Replica.Membership(chain.index(), MemberTable.EMPTY, configuration));
         }
 
         void apply(long from, long to) {
@@ -80,7 +76,7 @@ class HashCheckTest {
         start(2);
         node(1).apply(1, 500);
         heartbeat(1, 2);
-        assertThat(node(2).leaderApplied).isEqualTo(500);
+        assertThat(node(2).check.knownCommit()).isEqualTo(500);
     }
 
     @Test

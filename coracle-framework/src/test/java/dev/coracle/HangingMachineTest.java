@@ -1,0 +1,76 @@
+package dev.coracle;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
+import dev.coracle.node.RaftNode;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.slf4j.LoggerFactory;
+
+/** A state machine that does not return, on real threads. */
+class HangingMachineTest {
+    private static final class Hanging implements StateMachine<Long, Long> {
+        final CompletableFuture<Long> released = new CompletableFuture<>();
+
+        @Override
+        public Long apply(Long command) {
+            return released.join();
+        }
+
+        @Override
+        public PinnedState snapshot() {
+            return out -> {};
+        }
+
+        @Override
+        public void restore(InputStream in) {}
+    }
+
+    @Test
+    @Timeout(60)
+    void itIsReportedAndTheMemberStillCloses() throws Exception {
+        CompletableFuture<String> logged = new CompletableFuture<>();
+        AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
+            @Override
+            protected void append(ILoggingEvent event) {
+                if (event.getFormattedMessage().contains("Hanging.apply")) {
+                    logged.complete(event.getFormattedMessage());
+                }
+            }
+        };
+        appender.start();
+        Logger logger = (Logger) LoggerFactory.getLogger(RaftNode.class);
+        Level before = logger.getLevel();
+        logger.setLevel(Level.WARN);
+        logger.addAppender(appender);
+        Hanging machine = new Hanging();
+        var builder = Raft.builder(machine, Codec.int64(), Codec.int64())
+                .raftAddress("127.0.0.1:0")
+                .inMemory()
+                .tickInterval(Duration.ofMillis(10));
+        try {
+            try (var raft = builder.start()) {
+                var unused = raft.propose(1L);
+
+                assertThat(logged.get()).containsPattern("applying entry \\d+");
+                assertThat(raft.status().isReady()).isFalse();
+                assertThat(raft.status().warnings()).anyMatch(text -> text.contains("state machine hangs"));
+                assertThatThrownBy(raft.propose(2L, Duration.ofMillis(50))::get)
+                        .hasCauseInstanceOf(RaftException.class);
+            }
+            assertThatThrownBy(builder::start).hasMessageContaining("give this start a new one");
+        } finally {
+            machine.released.complete(0L);
+            logger.detachAppender(appender);
+            logger.setLevel(before);
+        }
+    }
+}
