@@ -3,6 +3,7 @@
 module dev.coracle.node {
     requires transitive dev.coracle.raft;
     requires static transitive org.jspecify;
+    requires static jdk.management;
     requires org.jctools.core;
     requires org.slf4j;
 

@@ -19,7 +19,7 @@ public final class CallException extends Exception {
         REFUSED,
         /** The node does not know the request at all: a node of raftify listens there, for example. */
         UNKNOWN_METHOD,
-        /** The node, or this transport, has too many requests under way; later it may take this one. */
+        /** The node, or this transport, has too many requests, waiting answers or clients; later it may take this one. */
         OVERLOADED,
         /** One side does not accept the other's certificate. */
         UNTRUSTED

@@ -1,12 +1,27 @@
 package dev.coracle.transport.grpc;
 
+import java.time.Duration;
+
 /** Answers the requests of other nodes and of clients. */
 @FunctionalInterface
 public interface CallHandler {
     /** Takes the answer to one request, once; what comes later is ignored. Any thread may call; nothing blocks. */
     interface Responder {
-        /** Answers. The bytes must not be changed afterwards. */
+        /**
+         * Answers. The bytes must not be changed afterwards. Beyond {@link GrpcTransportConfig.Builder#maxAnswerBytes}
+         * the answer is dropped, and the caller gets an unknown outcome.
+         */
         void answer(byte[] response);
+
+        /**
+         * Answers a request that has changed nothing. If too many answers wait, the transport may discard this one. It
+         * then hands the request to the handler again later, or refuses it as {@link CallException.Kind#OVERLOADED}.
+         *
+         * @param patience how much longer the caller waits
+         */
+        default void answerOrRepeat(byte[] response, Duration patience) {
+            answer(response);
+        }
 
         /** Refuses: nothing was done. The text is told to the caller, as {@link CallException.Kind#REFUSED}. */
         void refuse(String text);
@@ -24,4 +39,12 @@ public interface CallHandler {
      * @param request the request; the handler owns it
      */
     void handle(long fromOrZero, int kind, byte[] request, Responder responder);
+
+    /**
+     * Tells whether requests of a kind are needed to join or to operate the cluster. Like the requests of members, they
+     * are served when clients have used up their share of the connections, requests and memory. None by default.
+     */
+    default boolean isEssential(int kind) {
+        return false;
+    }
 }

@@ -20,8 +20,12 @@ import org.jspecify.annotations.Nullable;
  * @param refused whether the node refused the request, so that nothing was done
  * @param text what the node says of a request that was not answered
  * @param payload a {@link CallRequest}, or the bytes of the answer
+ * @param release run when the part has been written to the socket or discarded; not on the wire
  */
-record CallPart(long number, int code, boolean refused, String text, byte[] payload) {
+record CallPart(long number, int code, boolean refused, String text, byte[] payload, Runnable release) {
+    /** The release of a part whose memory is not counted. */
+    static final Runnable NOTHING = () -> {};
+
     /** More bytes than a part needs beside its payload and its text. */
     private static final int OVERHEAD_BYTES = 40;
 
@@ -32,12 +36,17 @@ record CallPart(long number, int code, boolean refused, String text, byte[] payl
     private static final int MOST_CHARACTER_BYTES = 3;
 
     static CallPart request(long number, byte[] payload) {
-        return new CallPart(number, 0, false, "", payload);
+        return new CallPart(number, 0, false, "", payload, NOTHING);
     }
 
     static CallPart answer(long number, Status status, boolean refused, byte @Nullable [] payload) {
+        return answer(number, status, refused, payload, NOTHING);
+    }
+
+    static CallPart answer(long number, Status status, boolean refused, byte @Nullable [] payload, Runnable release) {
         String text = status.getDescription() == null ? "" : status.getDescription();
-        return new CallPart(number, status.getCode().value(), refused, text, payload == null ? new byte[0] : payload);
+        return new CallPart(
+                number, status.getCode().value(), refused, text, payload == null ? new byte[0] : payload, release);
     }
 
     /** The most that it takes in a frame. */
@@ -76,7 +85,7 @@ record CallPart(long number, int code, boolean refused, String text, byte[] payl
                     default -> in.skip();
                 }
             }
-            return new CallPart(part, (int) Math.min(code, Integer.MAX_VALUE), refused, text, payload);
+            return new CallPart(part, (int) Math.min(code, Integer.MAX_VALUE), refused, text, payload, NOTHING);
         }
     };
 

@@ -7,7 +7,6 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.netty.channel.EventLoopGroup;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.codec.ByteToMessageDecoder;
@@ -18,10 +17,9 @@ import java.net.SocketAddress;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,18 +41,19 @@ final class Doorkeeper {
     /** A TLS record with a handshake, major version 3 (RFC 8446 §5.1). */
     private static final byte[] TLS = {22, 3};
 
+    private static final long ACCEPT_PAUSE_MILLIS = 2;
+
     private final TransportContext context;
+    private final Visitors visitors;
     private final byte[] grpc;
     private final List<FramedService> framed;
 
     private final NoticedHosts strangers = new NoticedHosts();
 
-    /** The accepted ones that are open, and some that were. */
-    private final Set<SocketChannel> sockets = ConcurrentHashMap.newKeySet();
-
     /** @param framed what may come in frames; all prefaces are of one length */
-    Doorkeeper(TransportContext context, boolean tls, List<FramedService> framed) {
+    Doorkeeper(TransportContext context, Visitors visitors, boolean tls, List<FramedService> framed) {
         this.context = context;
+        this.visitors = visitors;
         this.framed = framed;
         grpc = tls ? TLS : HTTP2;
     }
@@ -64,11 +63,16 @@ final class Doorkeeper {
         return new NioServerSocketChannel() {
             @Override
             protected int doReadMessages(List<Object> accepted) throws IOException {
+                if (visitors.isBacklogged()) {
+                    config().setAutoRead(false);
+                    var unused = eventLoop()
+                            .schedule(() -> config().setAutoRead(true), ACCEPT_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+                    return 0;
+                }
                 SocketChannel socket = javaChannel().accept();
-                if (socket != null) {
-                    sockets.removeIf(known -> !known.isOpen());
-                    sockets.add(socket);
-                    look(this, socket, context.network.eventLoops);
+                Visitor visitor = socket == null ? null : visitors.accept(socket);
+                if (visitor != null) {
+                    look(this, visitor);
                 }
                 // Nothing for gRPC yet.
                 return 0;
@@ -76,36 +80,22 @@ final class Doorkeeper {
         };
     }
 
-    /**
-     * Closes what is still open when all threads have ended: a socket that was on its way from one channel to another, or
-     * to a thread that was about to end. Its caller would wait for answers, also when another node listens here.
-     */
-    void close() {
-        for (SocketChannel socket : sockets) {
-            try {
-                socket.close();
-            } catch (IOException e) {
-                LOG.debug("closing a connection failed", e);
-            }
-        }
-    }
-
-    private void look(NioServerSocketChannel server, SocketChannel socket, EventLoopGroup eventLoops) {
-        SharedSocket visitor = new SharedSocket(server, socket);
-        visitor.pipeline().addLast(new Look(server, socket));
-        eventLoops.register(visitor).addListener(done -> {
+    private void look(NioServerSocketChannel server, Visitor visitor) {
+        SharedSocket channel = new SharedSocket(server, visitor.socket().raw);
+        channel.pipeline().addLast(new Look(server, visitor));
+        context.network.eventLoops.register(channel).addListener(done -> {
             if (!done.isSuccess()) {
-                socket.close();
+                visitor.socket().close();
             }
         });
     }
 
     /** Gives a socket to gRPC, as if it had just been accepted. */
-    private void giveToGrpc(NioServerSocketChannel server, SocketChannel socket, ByteBuf seen) {
+    private void giveToGrpc(NioServerSocketChannel server, AcceptedSocket socket, ByteBuf seen) {
         try {
             server.eventLoop().execute(() -> {
                 if (!context.isClosed()) {
-                    server.pipeline().fireChannelRead(repeating(seen, new NioSocketChannel(server, socket)));
+                    server.pipeline().fireChannelRead(repeating(seen, server, socket));
                 }
             });
         } catch (RejectedExecutionException e) {
@@ -113,10 +103,12 @@ final class Doorkeeper {
         }
     }
 
-    private static NioSocketChannel repeating(ByteBuf seen, NioSocketChannel fresh) {
+    private static NioSocketChannel repeating(ByteBuf seen, NioServerSocketChannel server, AcceptedSocket socket) {
+        NioSocketChannel fresh = new NioSocketChannel(server, socket.raw);
         fresh.pipeline().addLast(new ChannelInboundHandlerAdapter() {
             @Override
             public void channelActive(ChannelHandlerContext channel) {
+                socket.attach(fresh);
                 channel.fireChannelActive();
                 channel.fireChannelRead(seen);
                 channel.fireChannelReadComplete();
@@ -126,12 +118,14 @@ final class Doorkeeper {
         return fresh;
     }
 
-    private void turnAway(SocketAddress remote) {
-        if (strangers.isNews(remote)) {
-            LOG.warn("closing a connection from {} that does not speak gRPC; more from there are not logged", remote);
+    private void turnAway(ChannelHandlerContext channel, String reason) {
+        SocketAddress remote = channel.channel().remoteAddress();
+        if (remote != null && strangers.isNews(remote)) {
+            LOG.warn("closing a connection from {} {}; more from there are not logged", remote, reason);
         } else {
-            LOG.debug("closing a connection from {} that does not speak gRPC", remote);
+            LOG.debug("closing a connection from {} {}", remote, reason);
         }
+        ChannelFuture unused = channel.close();
     }
 
     private static boolean begins(ByteBuf in, byte[] beginning) {
@@ -145,16 +139,17 @@ final class Doorkeeper {
 
     private final class Look extends ByteToMessageDecoder {
         private final NioServerSocketChannel server;
-        private final SocketChannel socket;
+        private final Visitor visitor;
         private @Nullable ScheduledFuture<?> patience;
 
-        Look(NioServerSocketChannel server, SocketChannel socket) {
+        Look(NioServerSocketChannel server, Visitor visitor) {
             this.server = server;
-            this.socket = socket;
+            this.visitor = visitor;
         }
 
         @Override
         public void handlerAdded(ChannelHandlerContext channel) {
+            visitor.socket().attach(channel.channel());
             patience = channel.executor()
                     .schedule(
                             () -> {
@@ -168,6 +163,17 @@ final class Doorkeeper {
         protected void handlerRemoved0(ChannelHandlerContext channel) {
             if (patience != null) {
                 patience.cancel(false);
+            }
+        }
+
+        @Override
+        public void exceptionCaught(ChannelHandlerContext channel, Throwable cause) {
+            if (cause.getCause() instanceof SSLException failure) {
+                turnAway(channel, "whose TLS handshake failed: " + failure.getMessage());
+            } else {
+                // Usually a reset by a caller that no longer needs the connection.
+                LOG.debug("closing a connection from {}: {}", channel.channel().remoteAddress(), cause.toString());
+                ChannelFuture unused = channel.close();
             }
         }
 
@@ -193,6 +199,7 @@ final class Doorkeeper {
                 if (in.readableBytes() < grpc.length || (tls != null && !FrameTls.hasFirstRecord(in))) {
                     return;
                 }
+                visitor.place().spoke();
                 ByteBuf seen = Unpooled.copiedBuffer(in);
                 in.skipBytes(in.readableBytes());
                 if (tls != null && context.takesFrames() && FrameTls.isNamedIn(seen)) {
@@ -202,11 +209,20 @@ final class Doorkeeper {
                 }
                 channel.channel().config().setAutoRead(false);
                 channel.pipeline().remove(this);
-                channel.channel().deregister().addListener(done -> giveToGrpc(server, socket, seen));
+                visitor.socket().detach();
+                channel.channel().deregister().addListener(done -> giveToGrpc(server, visitor.socket(), seen));
             } else if (service != null) {
                 if (in.readableBytes() >= service.preface().length) {
+                    visitor.place().spoke();
+                    if (begins(in, FrameConnection.CALLS) && !visitor.place().admitClient(false)) {
+                        // The caller continues with gRPC, where it may have a place already.
+                        in.skipBytes(in.readableBytes());
+                        ChannelFuture unused = channel.close();
+                        return;
+                    }
                     in.skipBytes(service.preface().length);
                     Attributes.Builder attributes = Attributes.newBuilder()
+                            .set(Visitor.KEY, visitor)
                             .set(
                                     Grpc.TRANSPORT_ATTR_REMOTE_ADDR,
                                     channel.channel().remoteAddress());
@@ -223,8 +239,7 @@ final class Doorkeeper {
             } else {
                 in.skipBytes(in.readableBytes());
                 if (channel.channel().isOpen()) {
-                    turnAway(channel.channel().remoteAddress());
-                    ChannelFuture unused = channel.close();
+                    turnAway(channel, "that does not speak gRPC");
                 }
             }
         }

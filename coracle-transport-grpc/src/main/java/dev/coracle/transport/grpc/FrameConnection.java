@@ -49,7 +49,7 @@ final class FrameConnection extends ChannelInboundHandlerAdapter {
 
     private static final int HEAD_BYTES = 5;
 
-    /** The buffer that is kept between frames. */
+    /** The largest buffer that is kept between frames. */
     private static final int KEPT_BYTES = 64 << 10;
 
     /** How much room is made for the first long frame before more of it has come. */
@@ -83,7 +83,7 @@ final class FrameConnection extends ChannelInboundHandlerAdapter {
     private final AtomicLong waitingBytes = new AtomicLong();
 
     // Guarded by this.
-    private byte[] buffer = new byte[KEPT_BYTES];
+    private byte[] buffer = {};
 
     /** What is sent before the connection stands; null once it does. */
     private @Nullable ByteBuf early;
@@ -158,8 +158,21 @@ final class FrameConnection extends ChannelInboundHandlerAdapter {
     }
 
     /** Sends a frame. Any thread may call; a connection that is closed takes it and does nothing. */
-    synchronized void send(byte kind, Payload payload) {
+    void send(byte kind, Payload payload) {
+        boolean pending;
+        synchronized (this) {
+            pending = !closed && write(encode(kind, payload), payload);
+        }
+        if (!pending) {
+            payload.release();
+        }
+    }
+
+    private ByteBuffer encode(byte kind, Payload payload) {
         int length = payload.size();
+        if (HEAD_BYTES + length > buffer.length && HEAD_BYTES + length <= KEPT_BYTES) {
+            buffer = new byte[Math.min(KEPT_BYTES, 2 * (HEAD_BYTES + length))];
+        }
         byte[] bytes = HEAD_BYTES + length <= buffer.length ? buffer : new byte[HEAD_BYTES + length];
         ByteBuffer frame = ByteBuffer.wrap(bytes, 0, HEAD_BYTES + length);
         frame.put(kind).putInt(length).position(0);
@@ -170,7 +183,7 @@ final class FrameConnection extends ChannelInboundHandlerAdapter {
         } catch (IOException e) {
             throw new UncheckedIOException("a payload is not as long as it says", e);
         }
-        write(frame);
+        return frame;
     }
 
     /**
@@ -225,32 +238,47 @@ final class FrameConnection extends ChannelInboundHandlerAdapter {
         return socket;
     }
 
-    private void write(ByteBuffer bytes) {
-        if (closed) {
-            return;
-        }
+    /** Returns true if a rest is left to the network's thread, which then releases the payload. */
+    private boolean write(ByteBuffer bytes, Payload payload) {
         SharedSocket known = socket;
         if (known == null) {
             Objects.requireNonNull(early, "a connection that was accepted has its socket")
                     .writeBytes(bytes);
-            return;
+            return false;
         }
-        if (waitingBytes.get() == 0 && !encrypted) {
-            try {
+        try {
+            if (waitingBytes.get() == 0 && !encrypted) {
                 known.write(bytes);
-            } catch (IOException e) {
-                // The thread that reads finds the connection broken, too, and tells so.
-                close();
-                return;
             }
-        }
-        if (bytes.hasRemaining()) {
-            int length = bytes.remaining();
-            ByteBuf rest = Unpooled.copiedBuffer(bytes);
-            waitingBytes.addAndGet(length);
+            if (!bytes.hasRemaining()) {
+                return false;
+            }
+            // Only the kept buffer is used again.
+            ByteBuf rest = bytes.capacity() > KEPT_BYTES ? Unpooled.wrappedBuffer(bytes) : Unpooled.copiedBuffer(bytes);
+            waitingBytes.addAndGet(rest.readableBytes());
             // Also on the network's thread itself, whose own writes would overtake those that others have left to it.
-            later(known, () -> known.writeAndFlush(rest).addListener(done -> written(length)));
+            later(known, () -> writeRest(known, rest, payload));
+            return true;
+        } catch (IOException | OutOfMemoryError e) {
+            close();
+            LOG.debug("closed the connection to {}: a write failed: {}", known.remoteAddress(), e.toString());
+            return false;
         }
+    }
+
+    private void writeRest(SharedSocket known, ByteBuf rest, Payload payload) {
+        int length = rest.readableBytes();
+        known.writeAndFlush(rest).addListener(done -> {
+            if (done.isSuccess()) {
+                written(length);
+            } else {
+                // Netty keeps the socket open if it only lacks direct memory. It must be closed before the next queued
+                // write, whose bytes the receiver would take for the rest of this frame.
+                close();
+                var unused = known.close();
+            }
+            payload.release();
+        });
     }
 
     private void written(int length) {
@@ -280,7 +308,7 @@ final class FrameConnection extends ChannelInboundHandlerAdapter {
         if (closed) {
             later(newSocket, this::closeSocket);
         } else if (first != null) {
-            write(first.nioBuffer());
+            write(first.nioBuffer(), Payload.EMPTY);
         }
     }
 

@@ -6,6 +6,7 @@ import io.grpc.CallOptions;
 import io.grpc.ChannelCredentials;
 import io.grpc.ClientCall;
 import io.grpc.ClientStreamTracer;
+import io.grpc.Deadline;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -15,13 +16,15 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Single requests to nodes, also from programs that are no node themselves. Thread-safe. Futures complete on a thread
- * of the client, of which there are few.
+ * of the client, of which there are few. Callbacks that block on answers delay neither the deadlines of other requests nor
+ * {@link #close}; callbacks of failures must not block.
  */
 public final class GrpcClient implements AutoCloseable {
     /** How long {@link #close} waits for each of its steps. */
@@ -125,7 +128,8 @@ public final class GrpcClient implements AutoCloseable {
         if (bytes > maxRequestBytes) {
             return refused(address, "a request of " + bytes + " bytes is more than the limit of " + maxRequestBytes);
         }
-        if (calls.incrementAndGet() > maxCalls) {
+        // Behind blocked callbacks, answers stay queued after their requests have timed out.
+        if (calls.incrementAndGet() > maxCalls || network.answers.getQueue().size() > maxCalls) {
             calls.decrementAndGet();
             return new CallException(
                     CallException.Kind.OVERLOADED,
@@ -180,12 +184,10 @@ public final class GrpcClient implements AutoCloseable {
             return CompletableFuture.failedFuture(refusal);
         }
         Sent sent = new Sent();
+        Deadline deadline = Deadline.after(Math.max(1, timeout.toNanos()), TimeUnit.NANOSECONDS);
         ClientCall<Payload, byte[]> call = channel.newCall(
-                method.client,
-                CallOptions.DEFAULT
-                        .withDeadlineAfter(Math.max(1, timeout.toNanos()), TimeUnit.NANOSECONDS)
-                        .withStreamTracerFactory(sent));
-        Exchange<T> exchange = new Exchange<>(address, channel, call, sent, decoder);
+                method.client, CallOptions.DEFAULT.withDeadline(deadline).withStreamTracerFactory(sent));
+        Exchange<T> exchange = new Exchange<>(address, channel, call, sent, deadline, decoder);
         call.start(exchange, new Metadata());
         // One more than there may be, so that a second answer is seen as an error.
         call.request(2);
@@ -239,6 +241,7 @@ public final class GrpcClient implements AutoCloseable {
         private final ManagedChannel channel;
         private final ClientCall<Payload, byte[]> call;
         private final Sent sent;
+        private final Deadline deadline;
         private final Decoder<T> decoder;
         private byte @Nullable [] answer;
 
@@ -247,11 +250,13 @@ public final class GrpcClient implements AutoCloseable {
                 ManagedChannel channel,
                 ClientCall<Payload, byte[]> call,
                 Sent sent,
+                Deadline deadline,
                 Decoder<T> decoder) {
             this.address = address;
             this.channel = channel;
             this.call = call;
             this.sent = sent;
+            this.deadline = deadline;
             this.decoder = decoder;
         }
 
@@ -263,22 +268,33 @@ public final class GrpcClient implements AutoCloseable {
         @Override
         public void onClose(Status status, Metadata trailers) {
             calls.decrementAndGet();
-            if (status.getCode() == Status.Code.UNAVAILABLE) {
-                network.discard(address, channel);
-            }
-            complete(status, trailers);
+            CallException failure = status.isOk()
+                    ? null
+                    : CallException.of(status, trailers.containsKey(UnaryService.REFUSED), sent.sent, address);
             SocketAddress remote = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
-            if (trailers.containsKey(UnaryService.FRAMES) && remote != null) {
-                openFrames(address, remote);
+            if (status.getCode() == Status.Code.UNAVAILABLE || (failure != null && failure.isOtherCluster())) {
+                // The next call looks the name up again.
+                network.discard(address, channel);
+            } else if (trailers.containsKey(UnaryService.FRAMES) && remote != null) {
+                network.control.execute(() -> openFrames(address, remote));
             }
-        }
-
-        private void complete(Status status, Metadata trailers) {
-            if (!status.isOk()) {
-                future.completeExceptionally(
-                        CallException.of(status, trailers.containsKey(UnaryService.REFUSED), sent.sent, address));
+            if (failure != null) {
+                future.completeExceptionally(failure);
                 return;
             }
+            // gRPC no longer watches the deadline, and the threads for answers may all be blocked.
+            Future<?> timer = network.atDeadline(deadline.timeRemaining(TimeUnit.NANOSECONDS), this::expire);
+            network.answers.execute(() -> {
+                timer.cancel(false);
+                complete();
+            });
+        }
+
+        private void expire() {
+            future.completeExceptionally(CallException.of(Status.DEADLINE_EXCEEDED, false, true, address));
+        }
+
+        private void complete() {
             try {
                 if (answer == null) {
                     throw new CodecException("answer", 0, "there is none");

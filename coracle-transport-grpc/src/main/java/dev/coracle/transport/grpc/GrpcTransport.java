@@ -47,6 +47,7 @@ public final class GrpcTransport implements Transport {
 
     private static final long IDLE_SECONDS = 300;
     private static final int MOST_METADATA_BYTES = 16 << 10;
+    private static final int MIN_QUEUED_CALLS = 100;
 
     /** How long each of the five steps of closing may take; they end at once unless something hangs. */
     private static final long CLOSE_MILLIS = 400;
@@ -55,6 +56,7 @@ public final class GrpcTransport implements Transport {
     private final TransportContext context;
     private final PeerService peerService;
     private final GrpcClient client;
+    private final Visitors visitors;
     private final Doorkeeper doorkeeper;
     private final Server server;
     private final Map<Long, Link> links = new ConcurrentHashMap<>();
@@ -77,8 +79,10 @@ public final class GrpcTransport implements Transport {
                 context.takesFrames());
         peerService = new PeerService(context, unary);
         outgoing = new OutgoingSnapshots(context);
+        visitors = new Visitors(context);
         doorkeeper = new Doorkeeper(
                 context,
+                visitors,
                 !(config.serverCredentials instanceof InsecureServerCredentials),
                 List.of(
                         new FramedService(
@@ -95,7 +99,13 @@ public final class GrpcTransport implements Transport {
                                 () -> new SerialExecutor(context.snapshotExecutor),
                                 call -> new IncomingSnapshot(context, peerService, call).begin())));
         client = new GrpcClient(context.network, config.clusterId, config.id, config.maxFrameBytes, config.maxCalls);
-        server = newServer(unary);
+        try {
+            server = newServer(unary);
+        } catch (RuntimeException e) {
+            visitors.close();
+            context.network.closeThreads(CLOSE_MILLIS);
+            throw e;
+        }
         try {
             server.start();
         } catch (IOException e) {
@@ -150,6 +160,7 @@ public final class GrpcTransport implements Transport {
                 .channelFactory(doorkeeper::newServerChannel)
                 .bossEventLoopGroup(context.network.eventLoops)
                 .workerEventLoopGroup(context.network.eventLoops)
+                .addTransportFilter(visitors)
                 .directExecutor()
                 .callExecutor(new ExecutorByMethod())
                 .addService(peerService.definition())
@@ -246,7 +257,9 @@ public final class GrpcTransport implements Transport {
     }
 
     private Link newLink(long id) {
-        return config.dialect == Dialect.RAFT_RS ? new UnaryLink(context, id) : new StreamLink(context, id);
+        return config.dialect == Dialect.RAFT_RS
+                ? new UnaryLink(context, id)
+                : new StreamLink(context, id, () -> peerService.sourceOf(id));
     }
 
     @Override
@@ -293,7 +306,7 @@ public final class GrpcTransport implements Transport {
         context.snapshotExecutor.shutdown();
         Waiting.upTo(CLOSE_MILLIS, context.snapshotExecutor::awaitTermination);
         context.network.closeThreads(CLOSE_MILLIS);
-        doorkeeper.close();
+        visitors.close();
     }
 
     /** Streams of messages stay on the network's threads, where nothing blocks; all else gets threads of its own. */
@@ -304,9 +317,18 @@ public final class GrpcTransport implements Transport {
             if (method.equals(Methods.MESSAGES.server.getFullMethodName())) {
                 return Runnable::run;
             }
-            return method.equals(Methods.SNAPSHOT.server.getFullMethodName())
-                    ? context.snapshotExecutor
-                    : context.network.executor;
+            if (method.equals(Methods.SNAPSHOT.server.getFullMethodName())) {
+                return context.snapshotExecutor;
+            }
+            if (method.equals(RaftServiceMethods.SEND_MESSAGE.server.getFullMethodName())) {
+                return context.network.control;
+            }
+            // Calls are counted only once they have a thread: behind blocked handlers the queue would grow without end.
+            if (context.network.executor.getQueue().size() > Math.max(config.maxCalls, MIN_QUEUED_CALLS)) {
+                metadata.put(UnaryService.BUSY, "1");
+                return Runnable::run;
+            }
+            return context.network.executor;
         }
     }
 }

@@ -31,6 +31,8 @@ public final class GrpcTransportConfig implements Cloneable {
 
     private static final int LEAST_FRAME_BYTES = 4 * Batch.OVERHEAD_BYTES;
     private static final int MOST_MESSAGE_BYTES = 2_000 << 20;
+    private static final int HEAP_BYTES_PER_CONNECTION = 128 << 10;
+    private static final int MIN_INCOMING_CONNECTIONS = 48;
 
     long id;
     long group;
@@ -67,6 +69,9 @@ public final class GrpcTransportConfig implements Cloneable {
     int maxSnapshotMessageBytes = 256 << 20;
     int maxCalls = DEFAULT_MAX_CALLS;
     int maxConnections = 256;
+    int maxIncomingConnections =
+            (int) Math.min(Integer.MAX_VALUE, Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_CONNECTION);
+    AnswerBudget answerBudget = AnswerBudget.PROCESS;
     int ioThreads = 2;
     Duration handshakeTimeout = Duration.ofSeconds(10);
     Duration silenceTimeout = Duration.ofSeconds(4);
@@ -286,7 +291,10 @@ public final class GrpcTransportConfig implements Cloneable {
             return this;
         }
 
-        /** How many requests may wait for answers, arriving and leaving ones each; 10,000 by default, more than 0. */
+        /**
+         * How many requests may wait for answers, arriving and leaving ones each; 10,000 by default, more than 0. A
+         * quarter more may arrive if they are from members or {@linkplain CallHandler#isEssential essential}.
+         */
         public Builder maxCalls(int value) {
             config.maxCalls = positive(value, "maxCalls");
             return this;
@@ -295,6 +303,32 @@ public final class GrpcTransportConfig implements Cloneable {
         /** How many addresses keep a connection open; 256 by default, more than 0. */
         public Builder maxConnections(int value) {
             config.maxConnections = positive(value, "maxConnections");
+            return this;
+        }
+
+        /**
+         * How many connections the port keeps; at least 48, by default one for each 128 KiB of heap. It keeps fewer if
+         * the ports of the process would otherwise take more than about half of its free file descriptors. Clients get
+         * two thirds; the requests of further ones are refused as {@link CallException.Kind#OVERLOADED}.
+         */
+        public Builder maxIncomingConnections(int value) {
+            require(
+                    value >= MIN_INCOMING_CONNECTIONS,
+                    "maxIncomingConnections",
+                    value,
+                    "must be at least " + MIN_INCOMING_CONNECTIONS);
+            config.maxIncomingConnections = value;
+            return this;
+        }
+
+        /**
+         * How many bytes of answers above 16 KiB may wait for the sockets of clients; more than 0. Smaller answers have a
+         * further quarter of it, and members have the same amounts for themselves. By default all transports of the
+         * process share an eighth of the heap.
+         */
+        public Builder maxAnswerBytes(long value) {
+            require(value > 0, "maxAnswerBytes", value, "must be more than 0");
+            config.answerBudget = new AnswerBudget(value);
             return this;
         }
 

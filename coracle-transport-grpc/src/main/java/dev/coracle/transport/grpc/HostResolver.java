@@ -1,5 +1,6 @@
 package dev.coracle.transport.grpc;
 
+import dev.coracle.node.transport.HostLookups;
 import dev.coracle.node.transport.HostPort;
 import io.grpc.EquivalentAddressGroup;
 import io.grpc.NameResolver;
@@ -9,15 +10,12 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.URISyntaxException;
-import java.net.UnknownHostException;
-import java.util.Arrays;
 import java.util.List;
-import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the IP addresses of a host, anew for each attempt to connect.
+ * Finds the IP addresses of a host for each attempt to connect. The JVM may answer from its cache.
  *
  * <p>gRPC's own resolver does that too. But what it cannot resolve gRPC writes to the application's log with a stack trace
  * at each attempt. This one hands the unresolved address on, so that connecting fails as to any host that is not there.
@@ -27,23 +25,28 @@ final class HostResolver extends NameResolver {
     private static final String SCHEME = "coracle";
 
     private final HostPort address;
-    private final Executor executor;
-    private final AtomicBoolean resolving = new AtomicBoolean();
+
+    /** The host that is dialled; certificates are checked against {@link #address} in any case. */
+    private final String location;
+
+    /** The latest look-up. gRPC calls a resolver from one thread at a time. */
+    private CompletableFuture<List<InetAddress>> lookup = CompletableFuture.completedFuture(List.of());
+
     private volatile @Nullable Listener2 listener;
 
     static {
         NameResolverRegistry.getDefaultRegistry().register(new Provider());
     }
 
-    private HostResolver(HostPort address, Executor executor) {
+    private HostResolver(HostPort address, String location) {
         this.address = address;
-        this.executor = executor;
+        this.location = location;
     }
 
-    /** The target of a channel to {@code address}. */
-    static String target(HostPort address) {
+    /** The target of a channel to {@code address}, which is dialled at {@code location} if that is given. */
+    static String target(HostPort address, @Nullable String location) {
         try {
-            return new URI(SCHEME, "", "/" + address, null).toASCIIString();
+            return new URI(SCHEME, "", "/" + address, location).toASCIIString();
         } catch (URISyntaxException e) {
             throw new IllegalArgumentException("address " + address + ": " + e.getMessage(), e);
         }
@@ -62,24 +65,19 @@ final class HostResolver extends NameResolver {
 
     @Override
     public void refresh() {
-        if (resolving.compareAndSet(false, true)) {
-            executor.execute(this::resolve);
+        if (lookup.isDone()) {
+            lookup = HostLookups.SYSTEM.find(location);
+            var unused = lookup.thenAccept(this::resolved);
         }
     }
 
     @SuppressWarnings("deprecation") // What gRPC has instead is missing in versions that applications still bring.
-    private void resolve() {
-        List<EquivalentAddressGroup> found;
-        try {
-            found = Arrays.stream(InetAddress.getAllByName(address.host()))
-                    .map(ip -> new EquivalentAddressGroup(new InetSocketAddress(ip, address.port())))
-                    .toList();
-        } catch (UnknownHostException e) {
-            found = List.of(
-                    new EquivalentAddressGroup(InetSocketAddress.createUnresolved(address.host(), address.port())));
-        } finally {
-            resolving.set(false);
-        }
+    private void resolved(List<InetAddress> ips) {
+        List<EquivalentAddressGroup> found = ips.isEmpty()
+                ? List.of(new EquivalentAddressGroup(InetSocketAddress.createUnresolved(location, address.port())))
+                : ips.stream()
+                        .map(ip -> new EquivalentAddressGroup(new InetSocketAddress(ip, address.port())))
+                        .toList();
         Listener2 hearer = listener;
         if (hearer != null) {
             hearer.onResult(ResolutionResult.newBuilder().setAddresses(found).build());
@@ -89,6 +87,7 @@ final class HostResolver extends NameResolver {
     @Override
     public void shutdown() {
         listener = null;
+        lookup.cancel(false);
     }
 
     private static final class Provider extends NameResolverProvider {
@@ -97,10 +96,12 @@ final class HostResolver extends NameResolver {
 
         @Override
         public @Nullable NameResolver newNameResolver(URI target, Args args) {
-            Executor executor = args.getOffloadExecutor();
-            return SCHEME.equals(target.getScheme()) && executor != null
-                    ? new HostResolver(HostPort.parse(target.getPath().substring(1), "address"), executor)
-                    : null;
+            if (!SCHEME.equals(target.getScheme())) {
+                return null;
+            }
+            HostPort address = HostPort.parse(target.getPath().substring(1), "address");
+            String location = target.getFragment();
+            return new HostResolver(address, location == null ? address.host() : location);
         }
 
         @Override

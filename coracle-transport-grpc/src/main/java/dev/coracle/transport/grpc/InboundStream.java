@@ -7,6 +7,8 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.grpc.SynchronizationContext;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -60,6 +62,15 @@ final class InboundStream {
         return new Callbacks();
     }
 
+    /** The peer's IP address; null if the stream is gRPC's, since that peer may not take frames. */
+    @Nullable
+    InetAddress sourceOfFrames() {
+        return call instanceof FramedServerCall
+                        && Connection.of(call.getAttributes()).remote() instanceof InetSocketAddress remote
+                ? remote.getAddress()
+                : null;
+    }
+
     /** Ends it, from outside. */
     void close(Status status) {
         serial.execute(() -> end(status));
@@ -95,7 +106,7 @@ final class InboundStream {
             end(Status.UNAVAILABLE.withDescription(Link.STARTING));
             return;
         }
-        Verdict verdict = service.examine(opener, Connection.of(call.getAttributes()));
+        Verdict verdict = service.examine(opener, call.getAttributes());
         call.sendHeaders(new Metadata());
         answer(verdict);
         if (!verdict.isAccepted()) {

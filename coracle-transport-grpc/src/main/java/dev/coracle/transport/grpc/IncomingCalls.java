@@ -47,7 +47,8 @@ final class IncomingCalls extends ServerCall.Listener<byte[]> {
         this.unary = unary;
         this.handler = handler;
         this.call = call;
-        answers = new CallPartSender(context.network.executor, call::isReady, this::send);
+        // A connection that has ended takes everything, and discards it.
+        answers = new CallPartSender(context.network.control, () -> call.isReady() || call.isCancelled(), this::send);
         idle = newWatchdog();
         call.request(1);
     }
@@ -88,19 +89,25 @@ final class IncomingCalls extends ServerCall.Listener<byte[]> {
     private void take(List<CallPart> requests) {
         open.addAndGet(requests.size());
         Connection connection = Connection.of(call.getAttributes());
+        Visitor visitor = call.getAttributes().get(Visitor.KEY);
         for (CallPart request : requests) {
             unary.handle(
                     request.payload(),
                     connection,
+                    visitor,
                     handler,
-                    (status, response, refused) -> answer(request.number(), status, response, refused));
+                    (status, response, refused, release) ->
+                            answer(request.number(), status, response, refused, release));
         }
         pausing.set(true);
         goOn();
     }
 
     private void send(List<CallPart> frame) {
-        call.sendMessage(Payload.of(CallPart.CODEC, frame));
+        call.sendMessage(Payload.of(
+                CallPart.CODEC,
+                frame,
+                () -> frame.forEach(part -> part.release().run())));
         goOn();
     }
 
@@ -111,13 +118,13 @@ final class IncomingCalls extends ServerCall.Listener<byte[]> {
         }
     }
 
-    private void answer(long number, Status status, @Nullable Payload response, boolean refused) {
+    private void answer(long number, Status status, @Nullable Payload response, boolean refused, Runnable release) {
         boolean last = open.decrementAndGet() == 0;
-        CallPart answer = CallPart.answer(number, status, refused, response == null ? null : bytes(response));
+        CallPart answer = CallPart.answer(number, status, refused, response == null ? null : bytes(response), release);
         if (answer.maxBytes() > mostFrameBytes) {
             Status tooLong = Status.UNKNOWN.withDescription("the answer of " + answer.payload().length
                     + " bytes is more than the caller takes, " + mostFrameBytes);
-            answer = CallPart.answer(number, tooLong, false, null);
+            answer = CallPart.answer(number, tooLong, false, null, release);
         }
         answers.send(answer, last);
     }
@@ -146,10 +153,11 @@ final class IncomingCalls extends ServerCall.Listener<byte[]> {
     @Override
     public void onComplete() {
         idle.stop();
+        answers.resume();
     }
 
     @Override
     public void onCancel() {
-        idle.stop();
+        onComplete();
     }
 }

@@ -85,7 +85,7 @@ final class IncomingSnapshot extends ServerCall.Listener<byte[]> {
             fail(Status.UNAVAILABLE.withDescription(Link.STARTING));
             return;
         }
-        Verdict verdict = service.examine(newHead.handshake(), Connection.of(call.getAttributes()));
+        Verdict verdict = service.examine(newHead.handshake(), call.getAttributes());
         if (!verdict.isAccepted()) {
             answer(new SnapshotAnswer(new Answer(verdict, context.config.incarnation), 0, 0));
             return;

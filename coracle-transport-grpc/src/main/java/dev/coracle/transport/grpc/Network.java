@@ -19,13 +19,16 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.util.concurrent.Future;
+import java.net.InetAddress;
 import java.net.SocketAddress;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -59,6 +62,7 @@ final class Network {
 
     private static final int CONNECT_TIMEOUT_MILLIS = 2_000;
     private static final int CALL_THREADS = 4;
+    private static final int CONTROL_THREADS = 2;
 
     /** gRPC takes no less. Only calls without a deadline of their own, snapshots, depend on it. */
     static final long KEEP_ALIVE_SECONDS = 10;
@@ -70,10 +74,20 @@ final class Network {
     static final long KEEP_ALIVE_TIMEOUT_SECONDS = 20;
 
     final EventLoopGroup eventLoops;
-    final ThreadPoolExecutor executor;
+
+    /** Runs the handlers of incoming requests, which the application can block. */
+    final ThreadPoolExecutor executor = DaemonThreads.pool("coracle-call", CALL_THREADS);
+
+    /** Hands answers to their callers, whose codecs can block. */
+    final ThreadPoolExecutor answers = DaemonThreads.pool("coracle-call-answer", CALL_THREADS);
+
+    /** Sends frames, and fails calls, also at their deadlines. Runs no handler, no caller's codec and no look-up. */
+    final ThreadPoolExecutor control = DaemonThreads.pool("coracle-call-control", CONTROL_THREADS);
+
+    private final List<ThreadPoolExecutor> pools = List.of(executor, answers, control);
 
     /** Ends requests whose time is up. Its thread begins with the first one. */
-    final ScheduledExecutorService timer = Threads.scheduler("coracle-call-timer");
+    final ScheduledThreadPoolExecutor timer = Threads.scheduler("coracle-call-timer");
 
     private final ChannelCredentials credentials;
     private final @Nullable FrameTls tls;
@@ -84,6 +98,9 @@ final class Network {
     /** Given back, with calls that have not ended yet; and those that somebody opened for himself. */
     private final List<ManagedChannel> others = new ArrayList<>();
 
+    /** Where members were found whose names lead elsewhere, by their addresses. */
+    private final Map<String, String> redirected = new HashMap<>();
+
     private boolean closed;
 
     Network(ChannelCredentials credentials, int ioThreads, int maxFrameBytes, int maxConnections) {
@@ -92,19 +109,23 @@ final class Network {
         this.maxFrameBytes = maxFrameBytes;
         this.maxConnections = maxConnections;
         eventLoops = Threads.eventLoops("coracle-net", ioThreads);
-        executor = DaemonThreads.pool("coracle-call", CALL_THREADS);
-        // A call that is made after the end must fail, not stay open for ever: its caller's thread tells it so.
-        executor.setRejectedExecutionHandler((task, pool) -> task.run());
     }
 
     /** Sets who hears of errors that end a thread of calls. To be called before the first call. */
     void onError(Consumer<Throwable> listener) {
-        ThreadFactory threads = executor.getThreadFactory();
-        executor.setThreadFactory(task -> {
-            Thread thread = threads.newThread(task);
-            thread.setUncaughtExceptionHandler((ended, error) -> listener.accept(error));
-            return thread;
-        });
+        for (ThreadPoolExecutor pool : pools) {
+            ThreadFactory threads = pool.getThreadFactory();
+            pool.setThreadFactory(task -> {
+                Thread thread = threads.newThread(task);
+                thread.setUncaughtExceptionHandler((ended, error) -> listener.accept(error));
+                return thread;
+            });
+        }
+    }
+
+    /** Runs a task that fails a call: at its deadline, or when the network is closed. */
+    ScheduledFuture<?> atDeadline(long leftNanos, Runnable expire) {
+        return timer.schedule(() -> control.execute(expire), leftNanos, TimeUnit.NANOSECONDS);
     }
 
     /**
@@ -131,6 +152,19 @@ final class Network {
     synchronized void discard(String address, ManagedChannel channel) {
         if (byAddress.remove(address, channel)) {
             retire(channel);
+        }
+    }
+
+    /** Makes calls to an address go to {@code actual}; with null, to wherever its name leads. */
+    synchronized void redirect(String address, @Nullable InetAddress actual) {
+        if (actual == null) {
+            redirected.remove(address);
+        } else {
+            redirected.put(address, actual.getHostAddress());
+        }
+        ManagedChannel stale = byAddress.remove(address);
+        if (stale != null) {
+            retire(stale);
         }
     }
 
@@ -181,13 +215,13 @@ final class Network {
     }
 
     private ManagedChannel build(String address) {
-        String uri = HostResolver.target(HostPort.parse(address, "address"));
+        String uri = HostResolver.target(HostPort.parse(address, "address"), redirected.get(address));
         ManagedChannel channel = NettyChannelBuilder.forTarget(uri, credentials)
                 .channelType(NioSocketChannel.class)
                 .eventLoopGroup(eventLoops)
                 .intercept(OUT_OF_CONTEXT)
-                .executor(executor)
-                .offloadExecutor(executor)
+                .executor(control)
+                .offloadExecutor(control)
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
                 .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
@@ -222,10 +256,12 @@ final class Network {
 
     /** Ends the threads. */
     void closeThreads(long timeoutMillis) {
-        timer.shutdownNow();
-        executor.shutdown();
-        Waiting.upTo(timeoutMillis, executor::awaitTermination);
+        pools.forEach(ThreadPoolExecutor::shutdown);
+        pools.forEach(pool -> Waiting.upTo(timeoutMillis / pools.size(), pool::awaitTermination));
         Future<?> ended = eventLoops.shutdownGracefully(0, timeoutMillis, TimeUnit.MILLISECONDS);
         Waiting.upTo(timeoutMillis, ended::await);
+        // Calls that are still open have their answers behind a blocked thread. Their deadlines are brought forward.
+        List.copyOf(timer.getQueue()).forEach(Runnable::run);
+        timer.shutdownNow();
     }
 }

@@ -93,7 +93,7 @@ final class OutgoingCalls extends ClientCall.Listener<byte[]> {
         this.maxFrameBytes = CallPartSender.mostFrameBytes(maxFrameBytes);
         call = new FramedClientCall(
                 network, remote, HostPort.parse(address, "address"), FrameConnection.CALLS, this.maxFrameBytes);
-        requests = new CallPartSender(network.executor, call::isReady, this::send);
+        requests = new CallPartSender(network.control, call::isReady, this::send);
         idle = new Watchdog(network.timer, MOST_IDLE, this::retire);
     }
 
@@ -130,10 +130,7 @@ final class OutgoingCalls extends ClientCall.Listener<byte[]> {
             endIfUnused();
             return null;
         }
-        ScheduledFuture<?> timer = network.timer.schedule(
-                () -> network.executor.execute(() -> expire(exchange)),
-                Math.max(1, timeout.toNanos()),
-                TimeUnit.NANOSECONDS);
+        ScheduledFuture<?> timer = network.atDeadline(timeout.toNanos(), () -> expire(exchange));
         var unused = exchange.future.whenComplete((answer, trouble) -> {
             timer.cancel(false);
             open.remove(number);
@@ -219,7 +216,7 @@ final class OutgoingCalls extends ClientCall.Listener<byte[]> {
                 endings.add(() -> take(answer, exchange));
             }
         }
-        network.executor.execute(() -> endings.forEach(Runnable::run));
+        network.answers.execute(() -> endings.forEach(Runnable::run));
     }
 
     private void take(CallPart answer, Exchange exchange) {
@@ -227,7 +224,12 @@ final class OutgoingCalls extends ClientCall.Listener<byte[]> {
         if (status.isOk()) {
             exchange.future.complete(answer.payload());
         } else {
-            exchange.future.completeExceptionally(CallException.of(status, answer.refused(), true, address));
+            CallException failure = CallException.of(status, answer.refused(), true, address);
+            if (failure.isOtherCluster()) {
+                // The name may lead elsewhere by now.
+                retire();
+            }
+            exchange.future.completeExceptionally(failure);
         }
     }
 
@@ -247,6 +249,6 @@ final class OutgoingCalls extends ClientCall.Listener<byte[]> {
         idle.stop();
         // Whatever ended the connection says nothing of the requests that were sent before.
         Status reason = Status.UNAVAILABLE.withDescription(CallException.text(status));
-        network.executor.execute(() -> open.values().forEach(exchange -> fail(exchange, reason)));
+        network.control.execute(() -> open.values().forEach(exchange -> fail(exchange, reason)));
     }
 }

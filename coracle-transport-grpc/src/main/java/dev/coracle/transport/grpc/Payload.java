@@ -16,8 +16,16 @@ interface Payload {
     /** Writes them. */
     void writeTo(CodedOutputStream out) throws IOException;
 
+    /** Called by a {@link FrameConnection} that has written the bytes to its socket, or has discarded them. */
+    default void release() {}
+
     /** A value in its codec's bytes. */
     static <T> Payload of(Codec<T> codec, T value) {
+        return of(codec, value, () -> {});
+    }
+
+    /** The same, with what {@link #release} does. */
+    static <T> Payload of(Codec<T> codec, T value, Runnable release) {
         Measured<T> measured = codec.measure(value);
         return new Payload() {
             @Override
@@ -28,6 +36,11 @@ interface Payload {
             @Override
             public void writeTo(CodedOutputStream out) throws IOException {
                 measured.writeTo(out);
+            }
+
+            @Override
+            public void release() {
+                release.run();
             }
         };
     }

@@ -2,12 +2,16 @@ package dev.coracle.transport.grpc;
 
 import dev.coracle.codec.CodecException;
 import dev.coracle.codec.Dialect;
+import io.grpc.Attributes;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
+import java.net.InetAddress;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /** The service of our own nodes: who is let in, and what it may open. */
 final class PeerService {
@@ -61,7 +65,16 @@ final class PeerService {
     }
 
     /** Decides about the opener of a stream. */
-    Verdict examine(Handshake handshake, Connection connection) {
+    Verdict examine(Handshake handshake, Attributes attributes) {
+        Verdict verdict = judge(handshake, Connection.of(attributes));
+        Visitor visitor = attributes.get(Visitor.KEY);
+        if (verdict.isAccepted() && visitor != null) {
+            visitor.place().admitMember();
+        }
+        return verdict;
+    }
+
+    private Verdict judge(Handshake handshake, Connection connection) {
         GrpcTransportConfig config = context.config;
         if (handshake.version() != Handshake.VERSION) {
             return differs(RefusalCode.VERSION, "version", Handshake.VERSION, handshake.version());
@@ -129,6 +142,13 @@ final class PeerService {
         }
     }
 
+    /** The IP address from which a peer is sending frames to this node now; null if it is not. */
+    @Nullable
+    InetAddress sourceOf(long node) {
+        InboundStream stream = streams.get(node);
+        return stream == null ? null : stream.sourceOfFrames();
+    }
+
     void closed(long node, InboundStream stream) {
         streams.remove(node, stream);
     }
@@ -151,11 +171,19 @@ final class PeerService {
             reply.refused(Status.PERMISSION_DENIED.withDescription(verdict.text()));
             return;
         }
+        if (!reply.admit(request.from() != 0, context.config.callHandler.isEssential(request.kind()))) {
+            return;
+        }
         context.config.callHandler.handle(
                 request.from(), request.kind(), request.payload().array(), new CallHandler.Responder() {
                     @Override
                     public void answer(byte[] response) {
                         reply.done(Payload.of(response));
+                    }
+
+                    @Override
+                    public void answerOrRepeat(byte[] response, Duration patience) {
+                        reply.doneOrRepeat(Payload.of(response), patience);
                     }
 
                     @Override

@@ -60,10 +60,10 @@ final class RaftService {
         service.addMethod(typed.method().server, unary.method((bytes, connection, reply) -> {
             Q decoded = typed.request().decode(bytes);
             Verdict verdict = context.config.admission.admitCall(0, connection);
-            if (verdict.isAccepted()) {
-                request.handle(decoded, new TypedReply<>(typed, reply));
-            } else {
+            if (!verdict.isAccepted()) {
                 reply.refused(Status.PERMISSION_DENIED.withDescription(verdict.text()));
+            } else if (reply.admit(false, !typed.method().equals(RaftServiceMethods.PROPOSE.method()))) {
+                request.handle(decoded, new TypedReply<>(typed, reply));
             }
         }));
     }
@@ -94,7 +94,12 @@ final class RaftService {
         }
         if (fault != null) {
             reply.refused(fault);
-        } else if (message.type() == MessageType.INSTALL_SNAPSHOT) {
+            return;
+        }
+        if (!reply.admit(true, true)) {
+            return;
+        }
+        if (message.type() == MessageType.INSTALL_SNAPSHOT) {
             beginToStore((Message.InstallSnapshot) message, reply);
         } else {
             handIn(message, reply, retries());

@@ -9,9 +9,13 @@ import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.netty.util.NetUtil;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,6 +26,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The call begins over gRPC, which all versions speak. If the peer's answer says that it takes a {@link FrameConnection},
  * the link begins once more with one, before any message has left.
+ *
+ * <p>Caches keep the old IP address of a peer that has moved. So when its name does not lead to the peer, every other attempt
+ * guesses the IP address from which the peer calls. That may be a proxy's, so requests follow only after a handshake there.
  */
 final class StreamLink extends Link {
     private static final Logger LOG = LoggerFactory.getLogger(GrpcTransport.class);
@@ -37,17 +44,42 @@ final class StreamLink extends Link {
 
     private volatile @Nullable SocketAddress snapshotAddress;
 
-    StreamLink(TransportContext context, long peer) {
+    private final Supplier<@Nullable InetAddress> source;
+
+    /** Whether the last attempt went by the peer's name, and was not accepted. */
+    private boolean nameFailed;
+
+    /** @param source tells the IP address from which the peer calls this node, if it does */
+    StreamLink(TransportContext context, long peer, Supplier<@Nullable InetAddress> source) {
         super(context, peer);
+        this.source = source;
     }
 
     @Override
     void connect(String target) {
         ManagedChannel channel = context.network.channel(target);
+        HostPort named = HostPort.parse(target, "address");
+        boolean isName = NetUtil.createByteArrayFromIpAddressString(named.host()) == null;
+        InetAddress guess = nameFailed && isName && context.network.opensFrames() ? source.get() : null;
+        nameFailed = guess == null;
+        if (guess != null) {
+            beginFrames(target, channel, new InetSocketAddress(guess, named.port()), guess);
+            return;
+        }
         ClientCall<Payload, byte[]> call = channel.newCall(
                 Methods.MESSAGES.client,
                 CallOptions.DEFAULT.withExecutor(Runnable::run).withOnReadyThreshold(READY_BYTES));
-        begin(new Attempt(target, channel, call, null));
+        begin(new Attempt(target, channel, call, null, null));
+    }
+
+    private void beginFrames(String target, ManagedChannel channel, SocketAddress remote, @Nullable InetAddress guess) {
+        FramedClientCall call = new FramedClientCall(
+                context.network,
+                remote,
+                HostPort.parse(target, "address"),
+                FrameConnection.PREFACE,
+                context.config.maxFrameBytes);
+        begin(new Attempt(target, channel, call, remote, guess));
     }
 
     private void begin(Attempt attempt) {
@@ -65,7 +97,7 @@ final class StreamLink extends Link {
         if (current != null) {
             Attempt attempt = current;
             current = null;
-            attempt.watchdog.stop();
+            attempt.end();
             attempt.call.cancel(reason, null);
         }
     }
@@ -79,7 +111,7 @@ final class StreamLink extends Link {
     void finish() {
         if (current != null) {
             // The peer ends the call when it has seen its end.
-            current.watchdog.stop();
+            current.end();
             current.call.halfClose();
             current = null;
         }
@@ -152,14 +184,16 @@ final class StreamLink extends Link {
         SocketAddress remote = attempt.call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
         if (verdict.isAccepted() && answer.frames() >= Answer.MESSAGES && mayUseFrames(attempt) && remote != null) {
             finish();
-            HostPort named = HostPort.parse(attempt.target, "address");
-            FramedClientCall call = new FramedClientCall(
-                    context.network, remote, named, FrameConnection.PREFACE, context.config.maxFrameBytes);
-            begin(new Attempt(attempt.target, attempt.channel, call, remote));
+            beginFrames(attempt.target, attempt.channel, remote, null);
         } else if (verdict.isAccepted()) {
             snapshotAddress = answer.frames() >= Answer.SNAPSHOTS ? attempt.framed : null;
             onAccepted(attempt, answer.incarnation());
+        } else if (attempt.guess != null) {
+            // Whoever listens there is not known to be the peer, so its refusal means nothing.
+            abandon(attempt, "it is not at " + attempt.guess.getHostAddress() + ", from where it calls");
         } else {
+            // Another node may have got the peer's IP address: the next attempt looks the name up again.
+            context.network.discard(attempt.target, attempt.channel);
             onRefused(attempt, verdict);
         }
     }
@@ -170,6 +204,10 @@ final class StreamLink extends Link {
 
     private void onAccepted(Attempt attempt, long incarnation) {
         attempt.accepted = true;
+        nameFailed = false;
+        if (attempt.guess != null) {
+            context.network.redirect(attempt.target, attempt.guess);
+        }
         lastRefusal = Verdict.ACCEPTED;
         arrived();
         context.config.listener.connected(peer, incarnation);
@@ -211,7 +249,7 @@ final class StreamLink extends Link {
     }
 
     private void lost(Attempt attempt, String trouble) {
-        framesFailed = attempt.framed != null && !attempt.accepted;
+        framesFailed = attempt.framed != null && attempt.guess == null && !attempt.accepted;
         snapshotAddress = null;
         lost(trouble);
     }
@@ -230,7 +268,7 @@ final class StreamLink extends Link {
         }
         if (attempt == current) {
             current = null;
-            attempt.watchdog.stop();
+            attempt.end();
             lost(attempt, status.isOk() ? "it ended the stream" : CallException.text(status));
         }
     }
@@ -245,19 +283,31 @@ final class StreamLink extends Link {
         /** Where the connection leads if it carries frames; null if it is gRPC's. */
         final @Nullable SocketAddress framed;
 
+        /** The IP address that is tried in place of the peer's name; usually null. */
+        final @Nullable InetAddress guess;
+
         boolean accepted;
 
         Attempt(
                 String target,
                 ManagedChannel channel,
                 ClientCall<Payload, byte[]> call,
-                @Nullable SocketAddress framed) {
+                @Nullable SocketAddress framed,
+                @Nullable InetAddress guess) {
+            this.guess = guess;
             this.framed = framed;
             this.target = target;
             this.channel = channel;
             this.call = call;
             this.watchdog = new Watchdog(
                     context.scheduler, context.config.silenceTimeout, () -> serial.execute(() -> onSilent(this)));
+        }
+
+        void end() {
+            watchdog.stop();
+            if (guess != null && accepted) {
+                context.network.redirect(target, null);
+            }
         }
 
         @Override

@@ -3,7 +3,6 @@ package dev.coracle.transport.grpc;
 import dev.coracle.node.transport.DaemonThreads;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.nio.NioEventLoopGroup;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 
@@ -20,7 +19,7 @@ final class Threads {
         return new NioEventLoopGroup(threads, DaemonThreads.named(name));
     }
 
-    static ScheduledExecutorService scheduler(String name) {
+    static ScheduledThreadPoolExecutor scheduler(String name) {
         ScheduledThreadPoolExecutor scheduler = new ScheduledThreadPoolExecutor(1, DaemonThreads.named(name));
         scheduler.setRemoveOnCancelPolicy(true);
         scheduler.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);

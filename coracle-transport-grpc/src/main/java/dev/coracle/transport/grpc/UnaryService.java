@@ -1,16 +1,16 @@
 package dev.coracle.transport.grpc;
 
 import dev.coracle.codec.CodecException;
+import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Serves single requests, of all kinds together no more than a limit at a time, with gRPC and without. */
 final class UnaryService {
@@ -20,9 +20,15 @@ final class UnaryService {
     /** Goes with an answer of a node that takes requests in frames, too ({@link FrameConnection#CALLS}). */
     static final Metadata.Key<String> FRAMES = Metadata.Key.of("coracle-frames", Metadata.ASCII_STRING_MARSHALLER);
 
-    private static final Logger LOG = LoggerFactory.getLogger(GrpcTransport.class);
+    /** Added to the headers of a call that must be refused because too many wait for a handler's thread. */
+    static final Metadata.Key<String> BUSY = Metadata.Key.of("coracle-busy", Metadata.ASCII_STRING_MARSHALLER);
 
     private final int maxCalls;
+
+    /** The limit with the room that is kept for members. */
+    private final long maxCallsWithReserve;
+
+    private final Status tooMany;
     private final int maxRequestBytes;
     private final int maxResponseBytes;
     private final boolean takesFrames;
@@ -32,13 +38,27 @@ final class UnaryService {
     UnaryService(int maxCalls, int maxRequestBytes, int maxResponseBytes, boolean takesFrames) {
         this.takesFrames = takesFrames;
         this.maxCalls = maxCalls;
+        maxCallsWithReserve = maxCalls + maxCalls / 4L;
+        tooMany = Status.RESOURCE_EXHAUSTED.withDescription(
+                "more than " + maxCalls + " requests are waiting for their answers");
         this.maxRequestBytes = maxRequestBytes;
         this.maxResponseBytes = maxResponseBytes;
     }
 
     /** Takes the answer to one request; what comes after the first is ignored. Any thread may call. */
     interface Reply {
+        /**
+         * Applies the limits that depend on the caller, before anything is done. Returns false if it refused the request.
+         *
+         * @param member whether another member calls
+         * @param essential see {@link CallHandler#isEssential}
+         */
+        boolean admit(boolean member, boolean essential);
+
         void done(Payload response);
+
+        /** See {@link CallHandler.Responder#answerOrRepeat}. */
+        void doneOrRepeat(Payload response, Duration patience);
 
         /** Nothing was done. */
         void refused(Status status);
@@ -53,15 +73,16 @@ final class UnaryService {
         void handle(byte[] request, Connection connection, Reply reply) throws CodecException;
     }
 
-    /** Takes what came of a request without gRPC. */
+    /** Takes what came of a request. */
     interface Outcome {
         /**
          * Ends the request.
          *
          * @param response the answer; null if there is none, as the status tells
          * @param refused whether nothing was done
+         * @param release to be run once, when the answer has been written to the socket or discarded
          */
-        void ended(Status status, @Nullable Payload response, boolean refused);
+        void ended(Status status, @Nullable Payload response, boolean refused, Runnable release);
     }
 
     /** A method that gRPC can call. */
@@ -70,25 +91,24 @@ final class UnaryService {
     }
 
     /** Handles a request that came without gRPC. */
-    void handle(byte[] request, Connection connection, Handler handler, Outcome outcome) {
-        boolean room = calls.incrementAndGet() <= maxCalls;
-        Answering answering = new Answering("a request", limited(handler)) {
-            @Override
-            void end(Status status, @Nullable Payload response, boolean refused) {
-                calls.decrementAndGet();
-                outcome.ended(status, response, refused);
-            }
-        };
-        if (room) {
-            answering.handle(request, connection);
+    void handle(byte[] bytes, Connection connection, @Nullable Visitor visitor, Handler handler, Outcome outcome) {
+        int open = calls.incrementAndGet();
+        IncomingRequest request =
+                newRequest(limited(handler), connection, visitor, open, (status, response, refused, release) -> {
+                    calls.decrementAndGet();
+                    outcome.ended(status, response, refused, release);
+                });
+        if (open <= maxCallsWithReserve) {
+            request.handle(bytes);
         } else {
-            answering.refused(tooMany());
+            request.refused(tooMany);
         }
     }
 
-    private Status tooMany() {
-        return Status.RESOURCE_EXHAUSTED.withDescription(
-                "more than " + maxCalls + " requests are waiting for their answers");
+    private IncomingRequest newRequest(
+            Handler handler, Connection connection, @Nullable Visitor visitor, int open, Outcome outcome) {
+        return new IncomingRequest(
+                handler, connection, visitor, open > maxCalls ? tooMany : null, maxResponseBytes, outcome);
     }
 
     private Handler limited(Handler handler) {
@@ -105,14 +125,15 @@ final class UnaryService {
     /** A method whose requests may be as long as the port allows. */
     ServerCallHandler<byte[], Payload> anySize(Handler handler) {
         return (call, headers) -> {
-            if (calls.incrementAndGet() > maxCalls) {
+            int open = calls.incrementAndGet();
+            if (open > maxCallsWithReserve || headers.containsKey(BUSY)) {
                 calls.decrementAndGet();
-                call.close(tooMany(), refusal());
+                call.close(tooMany, refusal());
                 return new ServerCall.Listener<>() {};
             }
             // One more than there may be, so that a second request is seen as an error.
             call.request(2);
-            return new Exchange(call, handler);
+            return new Exchange(call, handler, open);
         };
     }
 
@@ -122,72 +143,20 @@ final class UnaryService {
         return trailers;
     }
 
-    /** Has one request handled, and ends it once. */
-    private abstract class Answering implements Reply {
-        private final String name;
-        private final Handler handler;
-        private final AtomicBoolean answered = new AtomicBoolean();
-
-        Answering(String name, Handler handler) {
-            this.name = name;
-            this.handler = handler;
-        }
-
-        /** Tells the caller; called once. */
-        abstract void end(Status status, @Nullable Payload response, boolean refused);
-
-        void handle(byte[] request, Connection connection) {
-            try {
-                handler.handle(request, connection, this);
-            } catch (CodecException e) {
-                refused(Status.INVALID_ARGUMENT.withDescription(e.getMessage()));
-            } catch (RuntimeException e) {
-                LOG.error("{} failed", name, e);
-                failed(Status.UNKNOWN.withDescription("the node failed on it: " + e));
-            }
-        }
-
-        @Override
-        public void done(Payload response) {
-            if (response.size() > maxResponseBytes) {
-                failed(Status.UNKNOWN.withDescription(
-                        "the answer of " + response.size() + " bytes is more than the limit of " + maxResponseBytes));
-            } else {
-                endOnce(Status.OK, response, false);
-            }
-        }
-
-        @Override
-        public void refused(Status status) {
-            endOnce(status, null, true);
-        }
-
-        @Override
-        public void failed(Status status) {
-            endOnce(status, null, false);
-        }
-
-        private void endOnce(Status status, @Nullable Payload response, boolean refused) {
-            if (answered.compareAndSet(false, true)) {
-                end(status, response, refused);
-            }
-        }
-    }
-
     private final class Exchange extends ServerCall.Listener<byte[]> {
         private final ServerCall<byte[], Payload> call;
-        private final Answering answering;
+        private final IncomingRequest answering;
+
+        /** Completes when gRPC holds nothing of the answer any more. */
+        private final CompletableFuture<Boolean> over = new CompletableFuture<>();
+
         private byte @Nullable [] request;
         private boolean surplus;
 
-        Exchange(ServerCall<byte[], Payload> call, Handler handler) {
+        Exchange(ServerCall<byte[], Payload> call, Handler handler, int open) {
             this.call = call;
-            answering = new Answering(call.getMethodDescriptor().getFullMethodName(), handler) {
-                @Override
-                void end(Status status, @Nullable Payload response, boolean refused) {
-                    Exchange.this.end(status, response, refused);
-                }
-            };
+            Attributes attributes = call.getAttributes();
+            answering = newRequest(handler, Connection.of(attributes), attributes.get(Visitor.KEY), open, this::end);
         }
 
         @Override
@@ -203,11 +172,15 @@ final class UnaryService {
             if (bytes == null || surplus) {
                 answering.refused(Status.INVALID_ARGUMENT.withDescription("a call has one request"));
             } else {
-                answering.handle(bytes, Connection.of(call.getAttributes()));
+                answering.handle(bytes);
             }
         }
 
-        private void end(Status status, @Nullable Payload response, boolean refused) {
+        private void end(Status status, @Nullable Payload response, boolean refused, Runnable release) {
+            var unused = over.thenRun(release);
+            if (over.isDone()) {
+                return;
+            }
             Metadata trailers = refused ? refusal() : new Metadata();
             if (takesFrames) {
                 trailers.put(FRAMES, "1");
@@ -225,12 +198,14 @@ final class UnaryService {
 
         @Override
         public void onComplete() {
+            over.complete(true);
             calls.decrementAndGet();
         }
 
         @Override
         public void onCancel() {
-            calls.decrementAndGet();
+            onComplete();
+            answering.failed(Status.CANCELLED);
         }
     }
 }

@@ -191,7 +191,7 @@ class CallTest {
         try {
             CompletableFuture<byte[]> open =
                     new GrpcClient(network, 77, 0, 1 << 20, 1).call(b.boundAddress(), 1, bytes("x"), LONG);
-            network.executor.shutdown();
+            network.control.shutdown();
             network.closeConnections(TimeUnit.SECONDS.toMillis(RecordingInbound.PATIENCE_SECONDS));
             assertThatThrownBy(() -> open.get(RecordingInbound.PATIENCE_SECONDS, TimeUnit.SECONDS))
                     .isInstanceOf(ExecutionException.class)
@@ -262,9 +262,11 @@ class CallTest {
     void anotherClusterRefuses() throws Exception {
         GrpcTransport b = open(config(2).callHandler((from, kind, request, responder) -> responder.answer(request)));
         assertFails(
-                client(78).call(b.boundAddress(), 1, bytes("x"), LONG),
-                CallException.Kind.REFUSED,
-                "cluster: it is 77 here, the caller has 78");
+                        client(78).call(b.boundAddress(), 1, bytes("x"), LONG),
+                        CallException.Kind.REFUSED,
+                        "cluster: it is 77 here, the caller has 78")
+                .matches(CallException::isOtherCluster);
+        assertThat(client(78).call(77, b.boundAddress(), 1, bytes("x"), LONG)).succeedsWithin(LONG);
     }
 
     @Test

@@ -12,8 +12,13 @@ import dev.coracle.contracts.Mutations;
 import dev.coracle.contracts.RecordingInbound;
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.raft.Message;
+import io.grpc.Attributes;
 import io.grpc.InsecureChannelCredentials;
+import io.grpc.ServerCall;
 import io.grpc.Status;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.channel.ChannelPromise;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -175,6 +180,55 @@ class FrameConnectionTest {
                 }
             }
         }
+    }
+
+    @Test
+    void nothingFollowsAWriteThatFailed() throws Exception {
+        Network network = new Network(InsecureChannelCredentials.create(), 1, 100, 1);
+        opened.add(() -> network.closeThreads(1_000));
+        FrameConnection connection = new FramedServerCall(
+                        Attributes.EMPTY, 100, Runnable::run, call -> new ServerCall.Listener<>() {})
+                .connection;
+        SharedSocket channel = new SharedSocket();
+        channel.pipeline().addLast(new ChannelOutboundHandlerAdapter() {
+            @Override
+            public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
+                context.pipeline().remove(this);
+                promise.setFailure(new OutOfMemoryError("of this test"));
+            }
+        });
+        try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            network.eventLoops.register(channel).sync();
+            channel.connect(server.getLocalSocketAddress()).sync();
+            channel.eventLoop()
+                    .submit(() -> {
+                        channel.pipeline().addLast(connection);
+                        // More than the socket takes, so that the rest is left to Netty.
+                        connection.send(FrameConnection.MESSAGE, Payload.of(new byte[1 << 24]));
+                        connection.send(FrameConnection.MESSAGE, Payload.of(new byte[] {7}));
+                    })
+                    .sync();
+            try (Socket socket = server.accept()) {
+                socket.setSoTimeout(20_000);
+                byte[] received = socket.getInputStream().readAllBytes();
+                assertThat(received[received.length - 1]).isZero();
+            }
+        }
+    }
+
+    @Test
+    void aPeerWhoseNameLeadsNowhereIsReachedWhereItCallsFrom() throws Exception {
+        GrpcTransport a = open(config(1), new RecordingInbound());
+        GrpcTransport b =
+                open(config(2).callHandler((from, kind, request, responder) -> responder.answer(request)), inbound);
+        // No server is asked for a name that none can have.
+        String address =
+                "moved..away:" + HostPort.parse(b.boundAddress(), "address").port();
+        b.setPeer(1, a.boundAddress());
+        a.setPeer(2, address);
+        greet(a, inbound, 1);
+        assertThat(a.call(address, 0, new byte[1], Duration.ofSeconds(20)).get())
+                .hasSize(1);
     }
 
     @Test

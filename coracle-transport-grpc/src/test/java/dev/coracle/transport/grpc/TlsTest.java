@@ -1,17 +1,25 @@
 package dev.coracle.transport.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import dev.coracle.contracts.MemorySnapshotStore;
 import dev.coracle.contracts.RecordingInbound;
 import dev.coracle.contracts.TransportContract;
+import dev.coracle.node.transport.HostPort;
 import dev.coracle.raft.Message;
 import io.grpc.ChannelCredentials;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ServerCredentials;
 import io.grpc.TlsChannelCredentials;
 import io.grpc.TlsServerCredentials;
+import java.io.IOException;
 import java.io.InputStream;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
@@ -23,12 +31,16 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
+import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManagerFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /** Nodes that prove who they are. Every node has a certificate of its own, and all trust each other's. */
 class TlsTest {
@@ -154,12 +166,44 @@ class TlsTest {
                         .serverCredentials(server(id))
                         .channelCredentials(channel)
                         .admission(new ByCertificate())
+                        .maxIncomingConnections(48)
                         .listener(listener)
                         .callHandler((from, kind, request, responder) -> responder.answer(request))
                         .build());
         opened.add(transport);
         transport.start(inbound);
         return transport;
+    }
+
+    @Test
+    void unfinishedAndFailedHandshakesKeepNoMemberOutAndLogNoStackTrace() throws Exception {
+        ListAppender<ILoggingEvent> logged = new ListAppender<>();
+        logged.start();
+        Logger netty = (Logger) LoggerFactory.getLogger("io.netty.channel.DefaultChannelPipeline");
+        netty.setLevel(Level.WARN);
+        netty.addAppender(logged);
+        opened.add(() -> netty.detachAppender(logged));
+        RecordingInbound receiving = new RecordingInbound();
+        GrpcTransport b = open(2, channel(2), receiving, TransportListener.NONE);
+        int port = HostPort.parse(b.boundAddress(), "address").port();
+        for (int i = 0; i < 60; i++) {
+            Socket socket = new Socket("127.0.0.1", port);
+            opened.add(socket);
+            // A whole record with the beginning of a ClientHello.
+            socket.getOutputStream().write(new byte[] {22, 3, 1, 0, 6, 1, 0, 1, 0, 3, 3});
+        }
+        SSLContext tls = SSLContext.getInstance("TLS");
+        tls.init(null, trusted().getTrustManagers(), null);
+        try (SSLSocket anonymous = (SSLSocket) tls.getSocketFactory().createSocket("127.0.0.1", port)) {
+            SSLParameters parameters = anonymous.getSSLParameters();
+            parameters.setApplicationProtocols(new String[] {"coracle"});
+            anonymous.setSSLParameters(parameters);
+            assertThatThrownBy(() -> anonymous.getInputStream().read()).isInstanceOf(IOException.class);
+        }
+        GrpcTransport a = open(1, channel(1), new RecordingInbound(), TransportListener.NONE);
+        a.setPeer(2, b.boundAddress());
+        FrameConnectionTest.greet(a, receiving, 1);
+        assertThat(logged.list).isEmpty();
     }
 
     @Test

@@ -2,6 +2,7 @@ package dev.coracle.transport.http;
 
 import static dev.coracle.transport.http.Outcomes.ignore;
 
+import dev.coracle.node.transport.HostLookups;
 import dev.coracle.node.transport.HostPort;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
@@ -33,7 +34,8 @@ import io.netty.util.NetUtil;
 import io.netty.util.ReferenceCountUtil;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.UnknownHostException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -49,6 +51,7 @@ abstract class ClientConnection extends ChannelInboundHandlerAdapter {
     final TransportContext context;
     final HostPort address;
     private @Nullable Channel channel;
+    private @Nullable CompletableFuture<List<InetAddress>> lookup;
     private boolean over;
 
     /** Within an answer that only announces another one. */
@@ -66,31 +69,20 @@ abstract class ClientConnection extends ChannelInboundHandlerAdapter {
 
     /** Connects. One of {@link #onOpen} and {@link #onEnd} follows. */
     final void open() {
-        byte[] digits = NetUtil.createByteArrayFromIpAddressString(address.host());
-        if (digits != null) {
-            resolve(() -> InetAddress.getByAddress(digits), true);
+        InetAddress literal = NetUtil.createInetAddressFromIpAddressString(address.host());
+        if (literal != null) {
+            resolved(List.of(literal));
         } else {
-            // It may take long.
-            context.resolver.execute(() -> resolve(() -> InetAddress.getByName(address.host()), false));
+            lookup = HostLookups.SYSTEM.find(address.host());
+            var unused = lookup.thenAccept(found -> context.run(() -> resolved(found)));
         }
     }
 
-    private interface Lookup {
-        InetAddress look() throws UnknownHostException;
-    }
-
-    private void resolve(Lookup lookup, boolean onLoop) {
-        Runnable next;
-        try {
-            InetSocketAddress target = new InetSocketAddress(lookup.look(), address.port());
-            next = () -> connect(target);
-        } catch (UnknownHostException e) {
-            next = () -> end("unknown host " + address.host());
-        }
-        if (onLoop) {
-            next.run();
+    private void resolved(List<InetAddress> found) {
+        if (found.isEmpty()) {
+            end("unknown host " + address.host());
         } else {
-            context.run(next);
+            connect(new InetSocketAddress(found.get(0), address.port()));
         }
     }
 
@@ -129,6 +121,7 @@ abstract class ClientConnection extends ChannelInboundHandlerAdapter {
             fresh.pipeline().addLast(handler);
         }
         fresh.pipeline().addLast(new HttpClientCodec(decoderConfig(), false, false), this);
+        CloseOnFailedWrite.guard(fresh);
     }
 
     /** The connection is there: time to send a request. */
@@ -163,6 +156,9 @@ abstract class ClientConnection extends ChannelInboundHandlerAdapter {
     /** Ends it; nothing is called any more. */
     final void close() {
         over = true;
+        if (lookup != null) {
+            lookup.cancel(false);
+        }
         if (channel != null) {
             ignore(channel.close());
         }

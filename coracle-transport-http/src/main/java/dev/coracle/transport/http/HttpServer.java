@@ -2,6 +2,7 @@ package dev.coracle.transport.http;
 
 import static dev.coracle.transport.http.Outcomes.ignore;
 
+import dev.coracle.node.transport.ConnectionLimit;
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.transport.http.Replies.Signature;
 import io.netty.bootstrap.ServerBootstrap;
@@ -35,9 +36,6 @@ final class HttpServer {
     private final TransportContext context;
     private final Peers peers;
     private final Channel listening;
-
-    // The event loop's.
-    private int connections;
 
     /** @throws IOException if the address cannot be bound */
     HttpServer(TransportContext context, Peers peers) throws IOException {
@@ -79,13 +77,18 @@ final class HttpServer {
     }
 
     private void initialize(Channel accepted) {
-        if (connections == context.config.maxConnections) {
-            LOG.warn("closing a connection from {}: there are {} already", accepted.remoteAddress(), connections);
+        // An eviction bypasses TLS, whose orderly end would wait for the other side.
+        ConnectionLimit.Place place =
+                context.connections.accept(() -> accepted.unsafe().close(accepted.newPromise()));
+        if (place == null) {
+            LOG.warn(
+                    "closing a connection from {}: there are {} already",
+                    accepted.remoteAddress(),
+                    context.config.maxConnections);
             ignore(accepted.close());
             return;
         }
-        connections++;
-        ignore(accepted.closeFuture().addListener(closed -> connections--));
+        ignore(accepted.closeFuture().addListener(closed -> place.release()));
         SslContext tls = context.config.serverTls;
         if (tls != null) {
             SslHandler handler = tls.newHandler(accepted.alloc());
@@ -96,7 +99,8 @@ final class HttpServer {
                 .addLast(
                         new HttpServerCodec(ClientConnection.decoderConfig()),
                         new FlowControlHandler(),
-                        new ServerConnection(context, this, accepted));
+                        new ServerConnection(context, this, accepted, place));
+        CloseOnFailedWrite.guard(accepted);
     }
 
     /** Begins with a request; {@code null} if it is answered already. */
@@ -171,6 +175,7 @@ final class HttpServer {
         if (refusal != null) {
             return refuse(connection, HttpResponseStatus.PRECONDITION_FAILED, refusal);
         }
+        connection.place.admitMember();
         return streamRequest(peer, type, connection);
     }
 
@@ -210,6 +215,8 @@ final class HttpServer {
             connection.refuse(HttpResponseStatus.SERVICE_UNAVAILABLE, "the node is starting");
             return null;
         }
+        // A long post must not be evicted before its message can be checked.
+        connection.place.admitClient(true);
         Sender sender = new Sender(context, peers, headers, connection);
         return snapshot
                 ? new SnapshotPost(context, sender, connection)

@@ -246,7 +246,11 @@ public final class HttpTransportConfig implements Cloneable {
             return this;
         }
 
-        /** How many connections others may open to this node; 1,024 by default, more than 0. */
+        /**
+         * How many connections others may open to this node; 1,024 by default, more than 0. Fewer are kept if the ports of
+         * the process would otherwise take more than about half of its free file descriptors. A full port makes room by
+         * closing connections that carry neither streams nor posts.
+         */
         public Builder maxConnections(int value) {
             config.maxConnections = positive(value, "maxConnections");
             return this;

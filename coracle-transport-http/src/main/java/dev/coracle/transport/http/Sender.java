@@ -49,6 +49,7 @@ final class Sender {
             fault = context.config.admission.refusal(from, connection.connection());
         }
         if (fault == null) {
+            connection.place.admitMember();
             peers.addStranger(from, urls);
         } else {
             context.config.listener.receiveFailed(from);

@@ -3,10 +3,10 @@ package dev.coracle.transport.http;
 import static dev.coracle.transport.http.Outcomes.ignore;
 
 import dev.coracle.codec.CodecException;
+import dev.coracle.node.transport.ConnectionLimit;
 import dev.coracle.transport.http.Replies.Signature;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
-import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.codec.http.FullHttpResponse;
@@ -37,6 +37,7 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
     private final TransportContext context;
     private final HttpServer server;
     private final Channel channel;
+    final ConnectionLimit.Place place;
 
     /** What the request at hand is for; {@code null} before one, and once it is answered. */
     private @Nullable Exchange exchange;
@@ -55,10 +56,11 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
     /** Whether something was asked for and has not come. */
     private boolean wanting;
 
-    ServerConnection(TransportContext context, HttpServer server, Channel channel) {
+    ServerConnection(TransportContext context, HttpServer server, Channel channel, ConnectionLimit.Place place) {
         this.context = context;
         this.server = server;
         this.channel = channel;
+        this.place = place;
     }
 
     /** Where it comes from. */
@@ -74,6 +76,11 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
 
     /** Reads on; the connection is closed if nothing comes for so long. */
     void more(Duration limit) {
+        closeAfter(limit);
+        read();
+    }
+
+    private void closeAfter(Duration limit) {
         clearDeadline();
         deadline = context.later(
                 () -> {
@@ -81,7 +88,6 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
                     ignore(channel.close());
                 },
                 limit.toNanos());
-        read();
     }
 
     private void read() {
@@ -146,10 +152,16 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
     private void nextRequest() {
         ChannelFuture last = answer;
         answer = null;
-        if (staysOpen) {
-            more(IDLE);
-        } else if (last != null) {
-            ignore(last.addListener(ChannelFutureListener.CLOSE));
+        if (last != null) {
+            // The next request waits for this answer to leave: a caller that does not read must not pile answers up.
+            closeAfter(IDLE);
+            ignore(last.addListener(written -> {
+                if (staysOpen && written.isSuccess()) {
+                    read();
+                } else {
+                    ignore(channel.close());
+                }
+            }));
         }
     }
 
@@ -189,6 +201,7 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
             LOG.debug("closing the connection from {}: it does not keep to the protocol", channel.remoteAddress());
             ignore(channel.close());
         } else if (object instanceof HttpRequest request) {
+            place.spoke();
             requestEnded = false;
             staysOpen = HttpUtil.isKeepAlive(request);
             exchange = server.open(request, this);

@@ -3,6 +3,7 @@ package dev.coracle.transport.http;
 import dev.coracle.codec.Codec;
 import dev.coracle.codec.EtcdCodec;
 import dev.coracle.node.Transport.Inbound;
+import dev.coracle.node.transport.ConnectionLimit;
 import dev.coracle.node.transport.DaemonThreads;
 import dev.coracle.node.transport.Waiting;
 import dev.coracle.raft.Message;
@@ -20,7 +21,6 @@ import org.jspecify.annotations.Nullable;
 /** What the parts of one transport share. */
 final class TransportContext {
     private static final int DISK_THREADS = 2;
-    private static final int RESOLVER_THREADS = 2;
 
     final HttpTransportConfig config;
     final Codec<Message> messages = EtcdCodec.INSTANCE.messages();
@@ -31,9 +31,7 @@ final class TransportContext {
     /** For those who wait for a disk. */
     final ThreadPoolExecutor diskExecutor = DaemonThreads.pool("coracle-http-disk", DISK_THREADS);
 
-    /** For those who wait for the names of hosts. */
-    final ThreadPoolExecutor resolver = DaemonThreads.pool("coracle-http-name", RESOLVER_THREADS);
-
+    final ConnectionLimit connections;
     final Replies replies;
 
     /** Whether a message longer than a frame is arriving. The event loop's. */
@@ -46,6 +44,7 @@ final class TransportContext {
 
     TransportContext(HttpTransportConfig config) {
         this.config = config;
+        connections = new ConnectionLimit(config.maxConnections);
         loop = group.next();
         replies = new Replies(config.clusterId, Protocol.VERSION, config.clock);
     }
@@ -145,7 +144,7 @@ final class TransportContext {
 
     /** Ends the threads. What still runs breaks off. */
     void closeThreads(long timeoutMillis) {
-        resolver.shutdown();
+        connections.close();
         diskExecutor.shutdown();
         Waiting.upTo(timeoutMillis, diskExecutor::awaitTermination);
         Future<?> ended = group.shutdownGracefully(0, timeoutMillis, TimeUnit.MILLISECONDS);

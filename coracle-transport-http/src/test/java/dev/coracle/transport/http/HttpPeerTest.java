@@ -574,6 +574,22 @@ class HttpPeerTest {
     }
 
     @Test
+    void idleConnectionsMakeRoomForPeers() throws Exception {
+        HttpTransport transport = open(config(1).maxConnections(8), inbound);
+        byte[] message = bytes(new Message.Heartbeat(2, 1, 3, 0, RecordingInbound.GREETING));
+        RawClient peer = client(transport);
+        assertThat(peer.request("POST /raft", SIGNED, message).response().status())
+                .isEqualTo(204);
+        for (int i = 0; i < 30; i++) {
+            client(transport).request("GET /raft/probing", "", NOTHING).response();
+        }
+        for (RawClient poster : List.of(client(transport), peer)) {
+            assertThat(poster.request("POST /raft", SIGNED, message).response().status())
+                    .isEqualTo(204);
+        }
+    }
+
+    @Test
     void everyTypeOfMessageTravels() throws Exception {
         HttpTransport a = open();
         RecordingInbound in = new RecordingInbound();

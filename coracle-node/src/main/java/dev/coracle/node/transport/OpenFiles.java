@@ -1,0 +1,32 @@
+package dev.coracle.node.transport;
+
+import com.sun.management.UnixOperatingSystemMXBean;
+import java.lang.management.ManagementFactory;
+
+/** The file descriptors of this process, which its sockets share with the log's files. */
+public final class OpenFiles {
+    private OpenFiles() {}
+
+    /**
+     * How many more files the process may open, or {@link Integer#MAX_VALUE} if that is unknown, as on Windows and
+     * without the module {@code jdk.management}. Takes time in proportion to the number of open files.
+     */
+    public static int free() {
+        try {
+            if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system) {
+                long limit = system.getMaxFileDescriptorCount();
+                // No limit is reported as -1.
+                if (limit >= 0 && limit < Integer.MAX_VALUE) {
+                    return (int) Math.max(0, limit - system.getOpenFileDescriptorCount());
+                }
+            }
+            return Integer.MAX_VALUE;
+        } catch (InternalError e) {
+            // Counting needs a descriptor itself.
+            return 0;
+        } catch (LinkageError | RuntimeException e) {
+            // The module is missing, or the JDK cannot read the control groups of this container.
+            return Integer.MAX_VALUE;
+        }
+    }
+}
