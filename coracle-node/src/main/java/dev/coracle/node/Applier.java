@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  * which the loop queued them.
  */
 final class Applier extends ApplicationAgent {
+    /** Results may be large however small their commands are: those of a whole batch could fill the heap. */
+    private static final int MOST_HELD_RESULTS = 8;
+
     /** How much is done before the loop hears of it. */
     private static final int TURN_LIMIT = 64;
 
@@ -109,7 +112,12 @@ final class Applier extends ApplicationAgent {
         Request.@Nullable OfLog<?> @Nullable [] requests = batch.requests;
         long begin = clock.nanoTime();
         int change = 0;
+        int answered = 0;
         for (int i = 0; i < entries.size(); i++) {
+            if (i - answered == MOST_HELD_RESULTS) {
+                finish(requests, answered, i);
+                answered = i;
+            }
             Entry entry = entries.get(i);
             Check.that(entry.index() == appliedIndex + 1, "entry %d comes after %d", entry.index(), appliedIndex);
             begin(ApplierActivity.Step.APPLY, entry.index());
@@ -129,8 +137,13 @@ final class Applier extends ApplicationAgent {
             appliedTerm = entry.term();
         }
         observer.onApplied(clock.nanoTime() - begin, entries.size());
+        finish(requests, answered, entries.size());
+    }
+
+    private static void finish(Request.@Nullable OfLog<?> @Nullable [] requests, int from, int to) {
         if (requests != null) {
-            for (Request.@Nullable OfLog<?> request : requests) {
+            for (int i = from; i < to; i++) {
+                Request.OfLog<?> request = requests[i];
                 if (request != null) {
                     request.finish();
                 }

@@ -166,6 +166,8 @@ abstract class Request<T extends @Nullable Object> {
             } else {
                 done(result);
             }
+            // The request lives as long as its batch.
+            result = null;
         }
     }
 
