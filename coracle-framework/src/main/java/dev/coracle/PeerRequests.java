@@ -13,6 +13,7 @@ import dev.coracle.transport.grpc.Handshake;
 import dev.coracle.transport.grpc.RefusalCode;
 import dev.coracle.transport.grpc.Verdict;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -117,6 +118,15 @@ final class PeerRequests<C, R extends @Nullable Object> implements CallHandler, 
             return known.incarnation();
         }
         return engine.file().confirmed().getOrDefault(other, 0L);
+    }
+
+    @Override
+    public boolean isEssential(int kind) {
+        return switch (kind) {
+            case CallKind.PROPOSE, CallKind.PROPOSE_WITH_INDEX, CallKind.QUERY, CallKind.AWAIT_APPLIED -> false;
+            case CallKind.OPEN_SESSION, CallKind.PROPOSE_IN_SESSION, CallKind.CLOSE_SESSION -> false;
+            default -> true;
+        };
     }
 
     @Override
@@ -253,7 +263,12 @@ final class PeerRequests<C, R extends @Nullable Object> implements CallHandler, 
         Reply<T> reply = new SessionReply<>() {
             @Override
             public void done(T result) {
-                responder.answer(Wire.result(task, result));
+                byte[] answer = Wire.result(task, result);
+                if (task.kind() == CallKind.QUERY) {
+                    responder.answerOrRepeat(answer, Duration.ofNanos(deadlineNanos - engine.nanoTime()));
+                } else {
+                    responder.answer(answer);
+                }
             }
 
             @Override

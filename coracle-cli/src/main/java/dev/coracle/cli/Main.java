@@ -12,6 +12,7 @@ import dev.coracle.examples.raftexample.Raftexample;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.Charset;
+import java.security.Security;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -46,6 +47,11 @@ public final class Main {
      * @param arguments the command's name, its options and operands
      */
     public static void main(String[] arguments) {
+        // By default the JVM would keep the old IP address of a member that has moved for 30 s.
+        if (Security.getProperty("networkaddress.cache.ttl") == null
+                && System.getProperty("sun.net.inetaddr.ttl") == null) {
+            Security.setProperty("networkaddress.cache.ttl", "2");
+        }
         try {
             Logging.configure(System.getenv("CORACLE_LOG"));
         } catch (IllegalArgumentException e) {

@@ -9,6 +9,7 @@ import dev.coracle.metrics.MemberObserver;
 import dev.coracle.metrics.MonitoringEndpoints;
 import dev.coracle.metrics.RaftMetrics;
 import dev.coracle.metrics.StatusPage;
+import dev.coracle.node.transport.OpenFiles;
 import dev.coracle.raft.RoleName;
 import io.javalin.Javalin;
 import io.javalin.config.JavalinConfig;
@@ -226,7 +227,9 @@ final class WebApi implements AutoCloseable {
     }
 
     private static void configureServer(Server server) {
-        server.addBean(new NetworkConnectionLimit(MAX_CONNECTIONS, server));
+        // The members' port takes up to half of the file descriptors, and the log needs some.
+        int maxConnections = Math.min(MAX_CONNECTIONS, OpenFiles.free() / 4);
+        server.addBean(new NetworkConnectionLimit(maxConnections, server));
         ErrorHandler errors = new BadMessages();
         errors.setShowStacks(false);
         errors.setShowCauses(false);

@@ -1,6 +1,7 @@
 package dev.coracle.examples.raftexample;
 
 import dev.coracle.node.Failure;
+import dev.coracle.node.transport.OpenFiles;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.ConfChangeType;
 import dev.coracle.raft.RawNode;
@@ -76,6 +77,8 @@ final class KeyValueApi implements AutoCloseable {
     KeyValueApi(RaftexampleNode node, RaftexampleOptions options) throws IOException {
         this.node = node;
         this.options = options;
+        // The members' port takes up to half of the file descriptors, and the log needs some.
+        int maxConnections = Math.min(MOST_CONNECTIONS, OpenFiles.free() / 4);
         var bound = new ServerBootstrap()
                 .group(threads)
                 .channel(NioServerSocketChannel.class)
@@ -83,7 +86,7 @@ final class KeyValueApi implements AutoCloseable {
                 .childHandler(new ChannelInitializer<>() {
                     @Override
                     protected void initChannel(Channel accepted) {
-                        if (connections.incrementAndGet() > MOST_CONNECTIONS) {
+                        if (connections.incrementAndGet() > maxConnections) {
                             ignore(accepted.close());
                         }
                         ignore(accepted.closeFuture().addListener(closed -> connections.decrementAndGet()));
@@ -150,14 +153,14 @@ final class KeyValueApi implements AutoCloseable {
                         }
                         ignore(context.writeAndFlush(sent).addListener(written -> {
                             open.arriveAndDeregister();
-                            if (!staysOpen) {
+                            // Reading on only now keeps answers from piling up for a caller that does not read them.
+                            if (staysOpen && written.isSuccess()) {
+                                waiting = true;
+                                context.read();
+                            } else {
                                 ignore(context.close());
                             }
                         }));
-                        if (staysOpen) {
-                            waiting = true;
-                            context.read();
-                        }
                     }));
         }
 
