@@ -125,15 +125,10 @@ final class Contacts {
 
     /** Asks which member of this cluster, with the directory that it had, listens at an address; 0 if none answers there. */
     CompletableFuture<Long> memberAt(String address) {
-        return memberAt(address, TIMEOUT);
-    }
-
-    /** The same with another time for the answer. */
-    CompletableFuture<Long> memberAt(String address, Duration timeout) {
         long clusterId = engine.file().clusterId();
         CompletableFuture<byte[]> answer;
         try {
-            answer = engine.network().call(address, CallKind.IDENTIFY, new byte[0], timeout);
+            answer = engine.network().call(address, CallKind.IDENTIFY, new byte[0], TIMEOUT);
         } catch (IllegalArgumentException e) {
             return CompletableFuture.completedFuture(0L);
         }
@@ -182,6 +177,11 @@ final class Contacts {
     String silence(long id) {
         long seconds = TimeUnit.NANOSECONDS.toSeconds(silentNanos(id));
         return seconds == 0 ? "" : " (silent for " + seconds + " s)";
+    }
+
+    /** A text without the times that {@link #silence} has put into it. */
+    static String withoutSilence(String text) {
+        return text.replaceAll(" \\(silent for \\d+ s\\)", "");
     }
 
     /** Notes that a learner is not to stay one. */

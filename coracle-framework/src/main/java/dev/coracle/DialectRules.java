@@ -92,7 +92,7 @@ sealed interface DialectRules permits NativeRules, RaftRsRules {
     @Nullable
     String additionFault(long id, String address, Replica.Membership members);
 
-    /** Tells whether a change of the voters waits for those that do not answer, as {@link MajorityCheck} says. */
+    /** Whether a joiner's vote waits until all voters keep up, and half of the voters cannot be removed at once. */
     boolean waitsForSilentVoters();
 
     /** Why a cluster of this dialect has no client sessions; null if it has. */

@@ -266,7 +266,7 @@ final class Engine<C, R extends @Nullable Object, S extends StateMachine<C, R>>
         ClusterFile file = directory.file();
         return running == null || file == null
                 ? null
-                : new LocalNode(running, replica, file, network(), contacts, clock());
+                : new LocalNode(running, replica, file, network(), contacts, clock(), timer, electionNanos());
     }
 
     @Nullable

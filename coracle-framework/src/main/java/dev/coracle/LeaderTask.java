@@ -57,6 +57,11 @@ interface LeaderTask<T extends @Nullable Object> {
 
     /** A reply that goes on when something is done, and fails another one if it is not. */
     static <T extends @Nullable Object> Reply<T> onDone(Reply<?> outer, Consumer<? super T> next) {
+        return LeaderTask.<T>reply(next, outer::failed);
+    }
+
+    /** A reply made of two functions. */
+    static <T extends @Nullable Object> Reply<T> reply(Consumer<? super T> next, Consumer<Failure> onFailure) {
         return new Reply<>() {
             @Override
             public void done(T result) {
@@ -65,7 +70,7 @@ interface LeaderTask<T extends @Nullable Object> {
 
             @Override
             public void failed(Failure failure) {
-                outer.failed(failure);
+                onFailure.accept(failure);
             }
         };
     }

@@ -5,14 +5,25 @@ import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.Status;
+import dev.coracle.transport.grpc.CallException;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** What a {@link LeaderTask} works with. */
 record LocalNode(
-        RaftNode node, Replica<?, ?> replica, ClusterFile file, Caller caller, Contacts contacts, Clock clock) {
+        RaftNode node,
+        Replica<?, ?> replica,
+        ClusterFile file,
+        Caller caller,
+        Contacts contacts,
+        Clock clock,
+        RequestTimer timer,
+        long electionNanos) {
     private static final String REPLICATING = "StateReplicate";
 
     /** Why no session is opened during an upgrade. */
@@ -46,6 +57,21 @@ record LocalNode(
                 reply.failed(failure);
             }
         });
+    }
+
+    /** Calls another node. A malformed address fails the call. */
+    CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout) {
+        try {
+            return caller.call(address, kind, request, timeout);
+        } catch (IllegalArgumentException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+    }
+
+    /** Why a call got no answer, if the network says so. */
+    static CallException.@Nullable Kind kindOf(@Nullable Throwable trouble) {
+        Throwable cause = trouble instanceof CompletionException ? trouble.getCause() : trouble;
+        return cause instanceof CallException call ? call.kind() : null;
     }
 
     /** Refuses a request about sessions in a cluster without them; false in one that has them. */

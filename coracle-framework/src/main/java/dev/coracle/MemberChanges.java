@@ -8,7 +8,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes of members that take effect together or not at all, for {@link Raft#change}. Immutable.
+ * Changes of members for {@link Raft#change}, which changes the voters all at once or not at all. Immutable.
  *
  * <pre>{@code
  * raft.change(MemberChanges.none().promote(4).remove(2).expecting(raft.members()));

@@ -71,7 +71,10 @@ final class MemberRequests {
                     raft.configuration(),
                     raft.progress(),
                     engine.members(),
-                    Stream.of(engine.secondCluster().warnings(), status.warnings())
+                    Stream.of(
+                                    engine.secondCluster().warnings(),
+                                    engine.protocol().warnings(),
+                                    status.warnings())
                             .flatMap(List::stream)
                             .toList(),
                     engine.events().activity(status)));

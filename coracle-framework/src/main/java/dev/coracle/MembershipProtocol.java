@@ -33,8 +33,11 @@ interface MembershipProtocol {
      */
     CompletableFuture<Done> join(ClusterFile file, List<String> addresses, long deadlineNanos) throws StorageException;
 
-    /** Done when a member that has joined votes; it takes part as a learner before. */
+    /** Done when a member that has joined votes, or has caught up and waits for other members to recover. */
     CompletableFuture<Done> promoted();
+
+    /** What this member waits for, if it has joined to vote and does not vote yet. */
+    List<String> warnings();
 
     /** Begins what this member does all the time, now that its node runs. */
     default void start() {}

@@ -20,7 +20,7 @@ final class NativeMembership implements MembershipProtocol {
 
     NativeMembership(Engine<?, ?, ?> engine) {
         this.engine = engine;
-        this.promotion = new Promotion(engine, engine.directory());
+        this.promotion = new Promotion(engine, engine.directory(), 0);
     }
 
     @Override
@@ -37,6 +37,7 @@ final class NativeMembership implements MembershipProtocol {
     public void configure(NodeConfig.Builder config, ClusterFile file) {
         Replica<?, ?> replica = engine.replica();
         config.bootstrap(bootstrap(file))
+                .shareCommit(true)
                 .heartbeatNotes(new HashCheck(replica.hash(), engine::id, replica::membership));
     }
 
@@ -63,12 +64,17 @@ final class NativeMembership implements MembershipProtocol {
             throws StorageException {
         // Before the cluster hears of it: no crash must leave a learner that was to vote and has forgotten it.
         engine.directory().setAwaitsVote(!engine.settings().learner);
-        return relay(new MemberTasks.Join(file.id(), file.address(), file.incarnation()), addresses, deadlineNanos);
+        return relay(new Join(file.id(), file.address(), file.incarnation()), addresses, deadlineNanos);
     }
 
     @Override
     public CompletableFuture<Done> promoted() {
         return engine.settings().learner ? CompletableFuture.completedFuture(Done.DONE) : promotion.promoted();
+    }
+
+    @Override
+    public List<String> warnings() {
+        return promotion.warnings();
     }
 
     @Override

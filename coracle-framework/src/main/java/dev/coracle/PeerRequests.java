@@ -184,7 +184,7 @@ final class PeerRequests<C, R extends @Nullable Object> implements CallHandler, 
                                                     .toByteArray())));
                 }
                 case CallKind.BACKUP -> engine.backups().handle(in, responder);
-                default -> perform(Wire.Head.read(in), task(kind, in), responder);
+                default -> perform(Wire.Head.read(in), task(from, kind, in), responder);
             }
         } catch (CommandRefusedException e) {
             responder.answer(Wire.failure(new Failure(Failure.Kind.COMMAND_REFUSED, RawNode.NONE, e.text())));
@@ -236,10 +236,10 @@ final class PeerRequests<C, R extends @Nullable Object> implements CallHandler, 
         return new Identity(file.clusterId(), file.id(), file.incarnation());
     }
 
-    private LeaderTask<?> task(int kind, ByteReader in) throws MalformedException {
+    private LeaderTask<?> task(long from, int kind, ByteReader in) throws MalformedException {
         return switch (kind) {
             case CallKind.JOIN_TICKET -> MemberTasks.Reserve.read(in);
-            case CallKind.JOIN -> MemberTasks.Join.read(in);
+            case CallKind.JOIN -> Join.read(in);
             case CallKind.PROPOSE -> Tasks.Propose.read(in, engine.replica().rules(), settings);
             case CallKind.PROPOSE_WITH_INDEX ->
                 new Tasks.ProposeWithIndex<>(
@@ -249,7 +249,7 @@ final class PeerRequests<C, R extends @Nullable Object> implements CallHandler, 
             case CallKind.REMOVE -> MemberTasks.Remove.read(in);
             case CallKind.LEAVE_JOINT -> new MemberTasks.LeaveJoint();
             case CallKind.TRANSFER -> Tasks.Transfer.read(in);
-            case CallKind.CHANGE_MEMBERS -> MemberTasks.ChangeMembers.read(in);
+            case CallKind.CHANGE_MEMBERS -> ChangeMembers.read(in, from);
             case CallKind.CHANGE_ROLES -> RoleChange.read(in);
             case CallKind.OPEN_SESSION -> SessionTasks.OpenSession.read(in);
             case CallKind.PROPOSE_IN_SESSION -> SessionTasks.ProposeInSession.read(in, settings);

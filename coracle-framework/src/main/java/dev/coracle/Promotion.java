@@ -22,24 +22,45 @@ final class Promotion {
     private final AtomicBoolean asking = new AtomicBoolean();
     private final CompletableFuture<Done> promoted = new CompletableFuture<>();
 
-    /** Why the last request failed, so that the log has each reason once. */
-    private String lastReason = "";
+    /** How long this member is a learner before it asks. */
+    private final long delayNanos;
 
-    Promotion(Engine<?, ?, ?> engine, DataDirectory directory) {
+    /** Why the last request failed. Written by the worker. */
+    private volatile String reason = "it is catching up with the leader";
+
+    Promotion(Engine<?, ?, ?> engine, DataDirectory directory, long delayNanos) {
         this.engine = engine;
         this.directory = directory;
+        this.delayNanos = delayNanos;
     }
 
-    /** Done when this member's own log says that it votes. */
+    /** Done when this member's own log says that it votes, or the leader says that only other members hold that up. */
     CompletableFuture<Done> promoted() {
         return promoted;
     }
 
+    /** What this member's vote waits for; empty if it awaits none. */
+    List<String> warnings() {
+        return isWaiting() ? List.of(warning()) : List.of();
+    }
+
+    private String warning() {
+        return Member.nameOf(engine.id()) + " does not vote yet: " + reason;
+    }
+
+    private boolean isWaiting() {
+        return engine.replica().membership().configuration().learners().contains(engine.id()) && directory.awaitsVote();
+    }
+
     /** Takes notice of the members as they are now. The applier's. */
     void membershipChanged(ConfState configuration) {
-        if (directory.awaitsVote()) {
-            boolean votes = configuration.voters().contains(engine.id());
-            engine.worker().execute(votes ? this::end : this::ask);
+        if (!directory.awaitsVote()) {
+            return;
+        }
+        if (configuration.voters().contains(engine.id())) {
+            engine.worker().execute(this::end);
+        } else {
+            engine.schedule(this::ask, delayNanos);
         }
     }
 
@@ -54,9 +75,7 @@ final class Promotion {
 
     private void ask() {
         RaftNode node = engine.node();
-        boolean learner =
-                engine.replica().membership().configuration().learners().contains(engine.id());
-        if (node == null || engine.hasStopped() || !learner || !directory.awaitsVote()) {
+        if (node == null || engine.hasStopped() || !isWaiting()) {
             return;
         }
         if (asking.compareAndSet(false, true)) {
@@ -76,7 +95,7 @@ final class Promotion {
     }
 
     private void request() {
-        LeaderTask<List<Long>> task = new MemberTasks.ChangeMembers(
+        LeaderTask<List<Long>> task = new ChangeMembers(
                 List.of(engine.file().address()), List.of(new ConfChangeSingle(ConfChangeType.ADD_NODE, engine.id())));
         new Attempt<>(engine.route(), task, engine.requestDeadlineNanos(), new Reply<>() {
                     @Override
@@ -95,11 +114,15 @@ final class Promotion {
     private void askAgain(Failure failure) {
         engine.worker().execute(() -> {
             asking.set(false);
-            if (!failure.text().equals(lastReason) && !engine.hasStopped()) {
-                lastReason = failure.text();
-                Engine.LOG.info("{} does not vote yet: {}", Member.nameOf(engine.id()), failure.text());
+            boolean news = !Contacts.withoutSilence(failure.text()).equals(Contacts.withoutSilence(reason));
+            reason = failure.text();
+            if (news && isWaiting() && !engine.hasStopped()) {
+                Engine.LOG.warn("{}", warning());
             }
+            if (reason.contains(MajorityCheck.WAITS_FOR_OTHERS)) {
+                promoted.complete(Done.DONE);
+            }
+            engine.schedule(this::ask, engine.electionNanos());
         });
-        engine.schedule(this::ask, engine.electionNanos());
     }
 }

@@ -451,15 +451,17 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
 
     /**
      * Removes a member; done when the removal is applied. Nothing is done if it is no member any more. For this member it
-     * is the same as {@link #leave}.
+     * is the same as {@link #leave}. The rules of {@link #change} apply.
      */
     public CompletableFuture<@Nullable Void> remove(long id) {
         return id == engine.id() ? leave() : requests.leadSilently(new MemberTasks.Remove(id));
     }
 
     /**
-     * Promotes, demotes and removes members in one change; done when it is applied. Refused, and tried again until {@link
-     * RaftBuilder#requestTimeout}, while the voters that answer would be no majority afterwards.
+     * Promotes, demotes and removes members; done when that is applied. The voters change all at once. Refused, and tried
+     * again within {@link RaftBuilder#requestTimeout}, unless each promoted member and a majority of the new voters store
+     * and apply new entries. A removed voter may become a learner first; if the request ends there, it fails with an unknown
+     * outcome and can be repeated.
      *
      * @throws IllegalArgumentException if there is nothing to change
      */

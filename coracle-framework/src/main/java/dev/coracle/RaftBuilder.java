@@ -120,6 +120,7 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
      *
      * <p>The member takes part as a learner first, and votes when it has caught up. If that is not done when the time of
      * the start is over, the start returns all the same and the rest follows by itself, after a restart too.
+     * The same holds, sooner, while a voter is down or lags; {@link RaftStatus#warnings} then names that voter.
      */
     public RaftBuilder<C, R, S> join(String... memberAddresses) {
         if (memberAddresses.length == 0) {
@@ -130,9 +131,9 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * With {@link #join}: the new member takes the place of another one that does not come back, in one change. As long as
-     * a voter is silent, no other one is added but in this way. A member that joins at the address of another one takes its
-     * place unasked. Without effect on a directory that is a member already.
+     * With {@link #join}: the new member takes the place of another one that does not come back, which is
+     * removed by the rules of {@link Raft#change}. A member that joins at the address of another one takes its place
+     * unasked. Without effect on a directory that is a member already.
      *
      * @param memberId the id of the member that is lost
      */

@@ -3,6 +3,7 @@ package dev.coracle;
 import dev.coracle.codec.CodecException;
 import dev.coracle.codec.SocketAddresses;
 import dev.coracle.node.NodeConfig;
+import dev.coracle.node.StorageException;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.RawNode;
 import dev.coracle.transport.grpc.CallException;
@@ -23,6 +24,7 @@ import org.jspecify.annotations.Nullable;
 final class RaftifyMembership implements MembershipProtocol {
     private final Engine<?, ?, ?> engine;
     private final RaftRsRules rules;
+    private final Promotion promotion;
     private final AtomicBoolean asking = new AtomicBoolean();
 
     /** Addresses where nodes of raftify listened when they were last called. */
@@ -31,6 +33,9 @@ final class RaftifyMembership implements MembershipProtocol {
     RaftifyMembership(Engine<?, ?, ?> engine, RaftRsRules rules) {
         this.engine = engine;
         this.rules = rules;
+        // The request to join asks for the vote. This member asks again only if that request ended half-way.
+        this.promotion = new Promotion(
+                engine, engine.directory(), engine.settings().requestTimeout.toNanos());
     }
 
     @Override
@@ -59,7 +64,9 @@ final class RaftifyMembership implements MembershipProtocol {
         // raftify's nodes check no quorum unless they are told to. One that has fallen behind asks for votes in ever
         // higher
         // terms then; members that refuse it for the sake of their leader would shut it out for good.
-        config.initialConfiguration(rules.initialConfiguration(file)).checkQuorum(false);
+        config.initialConfiguration(rules.initialConfiguration(file))
+                .checkQuorum(false)
+                .shareCommit(true);
         for (Member first : file.firstMembers()) {
             if (first.role() == Member.Role.LEADER && first.id() != file.id()) {
                 config.firstLeader(first.id());
@@ -68,7 +75,9 @@ final class RaftifyMembership implements MembershipProtocol {
     }
 
     @Override
-    public CompletableFuture<Done> join(ClusterFile file, List<String> addresses, long deadlineNanos) {
+    public CompletableFuture<Done> join(ClusterFile file, List<String> addresses, long deadlineNanos)
+            throws StorageException {
+        engine.directory().setAwaitsVote(true);
         return RaftifyRounds.add(
                         engine.network(),
                         engine.worker(),
@@ -80,10 +89,14 @@ final class RaftifyMembership implements MembershipProtocol {
                 .thenApply(added -> Done.DONE);
     }
 
-    /** raftify's nodes add voters. */
     @Override
     public CompletableFuture<Done> promoted() {
-        return CompletableFuture.completedFuture(Done.DONE);
+        return promotion.promoted();
+    }
+
+    @Override
+    public List<String> warnings() {
+        return promotion.warnings();
     }
 
     @Override
@@ -99,6 +112,7 @@ final class RaftifyMembership implements MembershipProtocol {
 
     @Override
     public void membershipChanged() {
+        promotion.membershipChanged(engine.replica().membership().configuration());
         if (lacksAddresses()) {
             engine.worker().execute(this::askForAddresses);
         }

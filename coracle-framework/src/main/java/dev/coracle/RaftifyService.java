@@ -43,26 +43,11 @@ final class RaftifyService<C, R extends @Nullable Object> implements RaftService
 
     private <T extends @Nullable Object> void lead(
             LeaderTask<T> task, Consumer<? super T> done, Consumer<Failure> failed) {
-        new Attempt<>(engine.route(), task, deadlineNanos(), reply(done, failed)).begin();
+        new Attempt<>(engine.route(), task, deadlineNanos(), LeaderTask.reply(done, failed)).begin();
     }
 
     private long deadlineNanos() {
         return engine.nanoTime() + settings.requestTimeout.toNanos();
-    }
-
-    private static <T extends @Nullable Object> dev.coracle.node.Reply<T> reply(
-            Consumer<? super T> done, Consumer<Failure> failed) {
-        return new dev.coracle.node.Reply<>() {
-            @Override
-            public void done(T result) {
-                done.accept(result);
-            }
-
-            @Override
-            public void failed(Failure failure) {
-                failed.accept(failure);
-            }
-        };
     }
 
     @Override
@@ -92,7 +77,7 @@ final class RaftifyService<C, R extends @Nullable Object> implements RaftService
             return;
         }
         lead(
-                new MemberTasks.ChangeMembers(args.addrs(), args.changes()),
+                new ChangeMembers(args.addrs(), args.changes()),
                 ids -> answerWhenApplied(args.changes(), ids, deadlineNanos(), reply),
                 failure ->
                         reply.done(new ChangeConfigResponse(resultType(failure), List.of(), peers(), failure.text())));
@@ -115,13 +100,12 @@ final class RaftifyService<C, R extends @Nullable Object> implements RaftService
 
     private static ChangeConfigResultType resultType(Failure failure) {
         return switch (failure.kind()) {
-            case REFUSED_CONFIG, CHANGE_PENDING, TOO_LARGE -> ChangeConfigResultType.REJECTED;
+            case REFUSED_CONFIG, CHANGE_PENDING, REFUSED_TRANSFER, TOO_LARGE -> ChangeConfigResultType.REJECTED;
             // Never WrongLeader, on which raftify's own client panics: this node has passed it on as long as it could.
             case TIMED_OUT, NO_LEADER, NOT_LEADER -> ChangeConfigResultType.TIMEOUT_ERROR;
             case OVERLOADED,
                     NO_SPACE,
                     TRANSFERRING,
-                    REFUSED_TRANSFER,
                     SNAPSHOT_FAILED,
                     LOST,
                     UNKNOWN,
@@ -226,7 +210,7 @@ final class RaftifyService<C, R extends @Nullable Object> implements RaftService
         engine.requests()
                 .status(
                         deadlineNanos(),
-                        reply(
+                        LeaderTask.reply(
                                 status -> reply.done(new DebugNodeResponse(status.toJson())),
                                 failure -> reply.failed(failure.text())));
     }
@@ -236,6 +220,6 @@ final class RaftifyService<C, R extends @Nullable Object> implements RaftService
         engine.snapshotRequests()
                 .take(
                         deadlineNanos(),
-                        reply(index -> reply.done(new Empty()), failure -> reply.failed(failure.text())));
+                        LeaderTask.reply(index -> reply.done(new Empty()), failure -> reply.failed(failure.text())));
     }
 }

@@ -3,8 +3,6 @@ package dev.coracle;
 import dev.coracle.ByteReader.MalformedException;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.ConfChangeSingle;
-import dev.coracle.raft.ConfChangeTransition;
-import dev.coracle.raft.ConfChangeType;
 import dev.coracle.raft.ConfState;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -14,7 +12,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Promotes, demotes and removes members, all in one change of the configuration. A leader that is to vote no more hands
+ * Promotes, demotes and removes members, by one {@link Reconfiguration}. A leader that is to vote no more hands
  * leadership over, and leaves the rest to its successor.
  *
  * @param changes each of another member
@@ -96,29 +94,26 @@ record RoleChange(List<ConfChangeSingle> changes, @Nullable Expected expected) i
 
     @Override
     public void perform(LocalNode local, long deadlineNanos, Reply<Done> reply) {
-        local.withMembership(deadlineNanos, reply, members -> {
-            ConfState now = members.configuration();
-            List<ConfChangeSingle> open =
-                    changes.stream().filter(change -> !isDone(change, now)).toList();
-            String refusal = refusal(members, open);
-            if (refusal != null) {
-                reply.failed(LeaderTask.refused(refusal));
-            } else if (open.isEmpty()) {
-                reply.done(Done.DONE);
-            } else if (open.stream()
-                    .anyMatch(change -> change.nodeId() == local.node().id())) {
-                List<Long> staying = now.voters().stream()
-                        .filter(voter -> open.stream().noneMatch(change -> change.nodeId() == voter))
-                        .toList();
-                local.handOver(staying, deadlineNanos, reply);
-            } else {
-                List<MemberTable.Known> context = open.stream()
-                        .map(change ->
-                                members.table().members().getOrDefault(change.nodeId(), MemberTable.Known.NOTHING))
-                        .toList();
-                MemberTasks.change(open, context, ConfChangeTransition.AUTO, local, deadlineNanos, reply);
-            }
-        });
+        local.withMembership(deadlineNanos, reply, members -> perform(members, local, deadlineNanos, reply));
+    }
+
+    /** The same on a leader that has just read its members. */
+    void perform(Replica.Membership members, LocalNode local, long deadlineNanos, Reply<Done> reply) {
+        ConfState now = members.configuration();
+        List<ConfChangeSingle> open =
+                changes.stream().filter(change -> !isDone(change, now)).toList();
+        Reconfiguration steps = new Reconfiguration(local, Reconfiguration.Goal.of(open), deadlineNanos, reply);
+        String refusal = refusal(members, open);
+        if (refusal != null) {
+            reply.failed(LeaderTask.refused(refusal));
+        } else if (open.isEmpty()) {
+            reply.done(Done.DONE);
+        } else if (open.stream()
+                .anyMatch(change -> change.nodeId() == local.node().id())) {
+            steps.leaveToSuccessor(now);
+        } else {
+            steps.advance(now);
+        }
     }
 
     private static boolean isDone(ConfChangeSingle change, ConfState now) {
@@ -135,17 +130,11 @@ record RoleChange(List<ConfChangeSingle> changes, @Nullable Expected expected) i
         if (expected != null && !expected.isMetBy(now)) {
             return "the members are " + members.text() + ", and not those that the change expects";
         }
-        SortedSet<Long> voters = Expected.sorted(now.voters());
         for (ConfChangeSingle change : open) {
             if (!now.contains(change.nodeId())) {
                 return Member.nameOf(change.nodeId()) + " is no member";
             }
-            if (change.type() == ConfChangeType.ADD_NODE) {
-                voters.add(change.nodeId());
-            } else {
-                voters.remove(change.nodeId());
-            }
         }
-        return voters.isEmpty() ? "no voter would be left, and without one there is no cluster" : null;
+        return null;
     }
 }

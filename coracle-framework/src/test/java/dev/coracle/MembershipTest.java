@@ -443,7 +443,7 @@ class MembershipTest {
                             return hold ? gate.thenCombine(answer, (open, bytes) -> bytes) : answer;
                         })));
         RaftBuilder<String, Long, Journal> builder = cluster.builder("b").join(first.raftAddress());
-        CompletableFuture<MemberTasks.Join> asked = new CompletableFuture<>();
+        CompletableFuture<Join> asked = new CompletableFuture<>();
         // Its own requests to join get lost; the test makes them instead, two of them.
         World mute = onNetwork(
                 real,
@@ -454,7 +454,7 @@ class MembershipTest {
                     try {
                         ByteReader in = new ByteReader(request);
                         Wire.Head.read(in);
-                        asked.complete(MemberTasks.Join.read(in));
+                        asked.complete(Join.read(in));
                     } catch (ByteReader.MalformedException e) {
                         asked.completeExceptionally(e);
                     }
@@ -481,7 +481,7 @@ class MembershipTest {
         }
     }
 
-    private static Outcome join(Raft<String, Long, Journal> leader, MemberTasks.Join join) {
+    private static Outcome join(Raft<String, Long, Journal> leader, Join join) {
         Outcome outcome = new Outcome();
         long deadlineNanos = System.nanoTime() + Cluster.PATIENCE.toNanos();
         new Attempt<>(leader.engine().route(), join, deadlineNanos, outcome).begin();

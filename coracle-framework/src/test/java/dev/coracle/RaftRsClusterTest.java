@@ -121,13 +121,19 @@ class RaftRsClusterTest {
                 changes.add(RaftRsConfChangeCodec.INSTANCE.decodeV2(entry.data()));
             }
         }
-        assertThat(changes).hasSize(2);
-        assertThat(changes.get(0).changes()).containsExactly(new ConfChangeSingle(ConfChangeType.ADD_NODE, 2));
-        assertThat(Bincode.decodeAddresses(changes.get(0).context().array()))
-                .containsExactly(SocketAddresses.parse(b.raftAddress()));
-        assertThat(changes.get(1).changes()).containsExactly(new ConfChangeSingle(ConfChangeType.REMOVE_NODE, 2));
-        // One for each change, removals too.
-        assertThat(Bincode.decodeAddresses(changes.get(1).context().array())).hasSize(1);
+        // The second of two voters comes and goes as a learner.
+        assertThat(changes)
+                .extracting(ConfChangeV2::changes)
+                .containsExactly(
+                        List.of(new ConfChangeSingle(ConfChangeType.ADD_LEARNER_NODE, 2)),
+                        List.of(new ConfChangeSingle(ConfChangeType.ADD_NODE, 2)),
+                        List.of(new ConfChangeSingle(ConfChangeType.ADD_LEARNER_NODE, 2)),
+                        List.of(new ConfChangeSingle(ConfChangeType.REMOVE_NODE, 2)));
+        for (ConfChangeV2 change : changes) {
+            // One for each change, removals too.
+            assertThat(Bincode.decodeAddresses(change.context().array()))
+                    .containsExactly(SocketAddresses.parse(b.raftAddress()));
+        }
     }
 
     private List<Entry> entries(String name) throws Exception {

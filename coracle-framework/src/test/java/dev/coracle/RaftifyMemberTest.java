@@ -288,6 +288,20 @@ class RaftifyMemberTest {
         assertThat(d.id()).isGreaterThan(3);
     }
 
+    /** raftify's loop stands still until its request to join is answered. */
+    @Test
+    void aJoinerOfRaftifyGetsItsVoteBeforeItStoresAnything() throws Exception {
+        Raft<String, Long, Journal> a = cluster.start("a", builder -> builder.dialect(Dialect.RAFT_RS));
+        FakeRaftify two = raftify(2, Cluster.freeAddresses(1).get(0), Map.of(1L, a.raftAddress()));
+        two.mute(true);
+        try (GrpcClient network = GrpcClient.open(0, InsecureChannelCredentials.create())) {
+            assertThat(add(network, a, 2, two.address()).error()).isEmpty();
+        }
+        two.mute(false);
+        assertThat(a.status().configuration().voters()).containsExactly(1L, 2L);
+        assertThat(a.propose("one").join()).isEqualTo(1);
+    }
+
     @Test
     void anIdThatIsAMembersIsNotGivenToAnotherAddress() throws Exception {
         Raft<String, Long, Journal> a = cluster.start("a", builder -> builder.dialect(Dialect.RAFT_RS));

@@ -21,6 +21,7 @@ public final class NodeConfig implements Cloneable {
     int heartbeatTicks = 1;
     boolean preVote = true;
     boolean checkQuorum = true;
+    boolean shareCommit;
     boolean stepDownOnRemoval = true;
     long maxSizePerMessage = 1 << 20;
     int maxInflightMessages = 256;
@@ -197,6 +198,15 @@ public final class NodeConfig implements Cloneable {
         /** Whether a leader that does not hear from a quorum steps down. Default true. */
         public Builder checkQuorum(boolean value) {
             config.checkQuorum = value;
+            return this;
+        }
+
+        /**
+         * Whether messages about votes carry the commit index, as raft-rs's do, so that members learn without a leader
+         * that a configuration change is committed. Peers without this option ignore it. Default false.
+         */
+        public Builder shareCommit(boolean value) {
+            config.shareCommit = value;
             return this;
         }
 

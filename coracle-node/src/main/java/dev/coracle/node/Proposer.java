@@ -63,7 +63,7 @@ final class Proposer {
     }
 
     private void add(Request.Proposal proposal) {
-        if (!store.hasSpace()) {
+        if (!store.hasSpace() && !proposal.entry.isEmpty()) {
             open.fail(proposal, Failure.of(Failure.Kind.NO_SPACE, "the disk has no room for more proposals"));
             return;
         }

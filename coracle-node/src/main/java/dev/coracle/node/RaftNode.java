@@ -143,6 +143,7 @@ public final class RaftNode implements AutoCloseable {
                 .maxInflightMessages(config.maxInflightMessages)
                 .maxInflightBytes(config.maxInflightBytes)
                 .checkQuorum(config.checkQuorum)
+                .shareCommit(config.shareCommit)
                 .preVote(config.preVote)
                 .readOnlyOption(ReadOnlyOption.SAFE)
                 .disableProposalForwarding(true)
@@ -195,6 +196,30 @@ public final class RaftNode implements AutoCloseable {
         if (fits("data", data.length + (context == null ? 0 : context.length), reply)) {
             submit(new Request.Proposal(data, context, deadlineNanos, reply));
         }
+    }
+
+    /**
+     * Proposes an empty entry, like that of a new leader, which no state machine sees. Done with its index when it is
+     * applied here. A member that has this index has stored something since this call. Like a configuration change, it is
+     * accepted when the disk has no room for commands.
+     */
+    public void barrier(long deadlineNanos, Reply<Long> reply) {
+        submit(new Request.Proposal(new byte[0], null, deadlineNanos, new Reply<@Nullable Object>() {
+            @Override
+            public void done(@Nullable Object result) {
+                throw Check.unreachable("a proposal is answered with its index");
+            }
+
+            @Override
+            public void done(@Nullable Object result, long index) {
+                reply.done(index);
+            }
+
+            @Override
+            public void failed(Failure failure) {
+                reply.failed(failure);
+            }
+        }));
     }
 
     /** No log need take what is longer. */

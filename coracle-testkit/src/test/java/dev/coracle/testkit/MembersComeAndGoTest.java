@@ -7,8 +7,16 @@ import dev.coracle.Codec;
 import dev.coracle.Member;
 import dev.coracle.MemberChanges;
 import dev.coracle.Raft;
+import dev.coracle.RaftException;
 import dev.coracle.StateMachine;
 import dev.coracle.StopReason;
+import dev.coracle.codec.raftify.ChangeConfigArgs;
+import dev.coracle.codec.raftify.ChangeConfigResponse;
+import dev.coracle.codec.raftify.ChangeConfigResultType;
+import dev.coracle.raft.ConfChangeSingle;
+import dev.coracle.raft.ConfChangeType;
+import dev.coracle.raft.ConfState;
+import dev.coracle.transport.grpc.RaftServiceHandler;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -21,6 +29,10 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What people do to a cluster whose majority is well must not end it. */
 class MembersComeAndGoTest {
@@ -122,15 +134,17 @@ class MembersComeAndGoTest {
     }
 
     @Test
-    void noVoterIsAddedWhileAnotherIsSilentButInItsPlace() {
+    void aJoinerTakesThePlaceOfASilentVoterButNotOfOneThatIsNeeded() {
         begin(3);
         cluster.crash(2);
+        assertThat(add(0, 0)).isZero();
         int joiner = cluster.addHost();
+        replaces = cluster.leader() == 0 ? 2 : 1;
         cluster.startJoining(joiner, List.of(0, 1));
         until(() -> cluster.startFailure(joiner) != null);
         assertThat(cluster.startFailure(joiner))
                 .hasMessageContaining("node 3 at " + cluster.address(2) + " (silent for ")
-                .hasMessageContaining("does not answer the leader");
+                .hasMessageContaining("would be needed for a majority");
         assertThat(add(0, 1)).isEqualTo(1);
 
         replaces = 3;
@@ -182,6 +196,215 @@ class MembersComeAndGoTest {
     private void done(CompletableFuture<?> change) {
         assertThat(cluster.runUntilDone(change, LONG)).isTrue();
         assertThat(change).isCompleted();
+    }
+
+    enum Defect {
+        DOWN,
+        DISK_HANGS,
+        APPLY_HANGS
+    }
+
+    /** Breaks a member of an idle cluster: it has stored all that is committed. */
+    private void breakIdle(int host, Defect defect) {
+        cluster.run(Duration.ofSeconds(1));
+        switch (defect) {
+            case DOWN -> cluster.crash(host);
+            case DISK_HANGS -> cluster.host(host).hangDisk(Duration.ofDays(1).toNanos());
+            case APPLY_HANGS ->
+                cluster.host(host).setSlowMachine(Duration.ofDays(1_000).toNanos());
+        }
+        if (defect != Defect.DOWN) {
+            // A hang begins after the turn that the idle agent has planned already.
+            cluster.run(Duration.ofSeconds(5));
+        }
+    }
+
+    private int join(boolean asLearner) {
+        learner = asLearner;
+        int host = cluster.addHost();
+        cluster.startJoining(host, List.of(cluster.leader()));
+        until(() -> cluster.member(host) != null);
+        learner = false;
+        return host;
+    }
+
+    private ConfState configuration(int host) {
+        return cluster.node(host).view().configuration();
+    }
+
+    private RaftException failure(CompletableFuture<?> change) {
+        until(change::isDone);
+        assertThat(change).isCompletedExceptionally();
+        return change.handle((result, thrown) -> RaftException.of(thrown)).join();
+    }
+
+    private void refusedBecauseOf(int host, CompletableFuture<?> change) {
+        RaftException refusal = failure(change);
+        assertThat(refusal).hasMessageContaining("node " + (host + 1) + " at " + cluster.address(host));
+        assertThat(refusal.kind()).isEqualTo(RaftException.Kind.REFUSED);
+        assertThat(refusal.certainty()).isEqualTo(RaftException.Certainty.RETRY);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, DOWN", "1, DISK_HANGS", "1, APPLY_HANGS", "3, DOWN"})
+    void aLearnerThatDoesNotKeepUpIsNotPromoted(int voters, Defect defect) {
+        begin(voters);
+        int broken = join(true);
+        breakIdle(broken, defect);
+        refusedBecauseOf(broken, member(0).change(MemberChanges.none().promote(broken + 1)));
+        assertThat(add(0, 1)).isEqualTo(1);
+        done(member(0).remove(broken + 1));
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void onlyTheBrokenOneOfThreeVotersMayLoseItsVote(Defect defect) {
+        begin(3);
+        int leader = cluster.leader();
+        int healthy = (leader + 1) % 3;
+        int broken = (leader + 2) % 3;
+        breakIdle(broken, defect);
+        refusedBecauseOf(broken, member(leader).remove(healthy + 1));
+        refusedBecauseOf(broken, member(healthy).change(MemberChanges.none().demote(healthy + 1)));
+        refusedBecauseOf(broken, member(leader).leave());
+        assertThat(cluster.leader()).isEqualTo(leader);
+        done(member(healthy).remove(broken + 1));
+        assertThat(add(healthy, 1)).isEqualTo(1);
+    }
+
+    @Test
+    void aDeadVoterIsRemovedHoweverSlowlyTheOthersApply() {
+        begin(3);
+        int leader = cluster.leader();
+        breakIdle((leader + 1) % 3, Defect.APPLY_HANGS);
+        breakIdle((leader + 2) % 3, Defect.DOWN);
+        done(member(leader).remove((leader + 2) % 3 + 1));
+    }
+
+    @Test
+    void aChangeThatThePresentVotersCannotCommitIsNotProposed() {
+        begin(2);
+        int leader = cluster.leader();
+        breakIdle(1 - leader, Defect.DISK_HANGS);
+        assertThat(failure(member(leader).remove(2 - leader)).certainty()).isEqualTo(RaftException.Certainty.RETRY);
+    }
+
+    @Test
+    void aDistantLearnerIsPromotedUnderLoadBesideADeadVoter() {
+        begin(3);
+        int distant = join(true);
+        int leader = cluster.leader();
+        cluster.crash((leader + 1) % 3);
+        cluster.network().slowDown(cluster.address(leader), cluster.address(distant), 50_000_000);
+        AtomicLong asked = new AtomicLong();
+        load(asked, new AtomicLong(), 2_000);
+        until(() -> asked.get() > 50);
+        done(member(leader).change(MemberChanges.none().promote(distant + 1)));
+        assertThat(asked.get()).as("the load has not ended").isLessThan(2_000);
+    }
+
+    /** The leader is lost at each step in turn, and the member that goes has heard more than those that stay. */
+    @ParameterizedTest
+    @CsvSource({"4, false, 3", "3, true, 4"})
+    void theRemainingMajoritySurvivesTheLeaderDuringARemoval(int voters, boolean exchange, int entries) {
+        for (int step = 1; step <= entries; step++) {
+            begin(voters);
+            MemberChanges changes = exchange ? MemberChanges.none().promote(join(true) + 1) : MemberChanges.none();
+            cluster.run(Duration.ofSeconds(1));
+            int leader = cluster.leader();
+            int going = (leader + 1) % voters;
+            long index = cluster.node(leader).view().commit() + step;
+            cluster.onMember(leader, raft -> raft.change(changes.remove(going + 1)));
+            until(() -> cluster.node(leader).view().commit() >= index);
+            IntStream.range(0, 4)
+                    .filter(host -> host != leader && host != going)
+                    .forEach(host -> cluster.cut(leader, host));
+            cluster.onMember(leader, raft -> member(leader).propose(0L));
+            cluster.run(Duration.ofMillis(300));
+            cluster.crash(leader);
+            until(() -> cluster.leader() >= 0);
+            assertThat(add(cluster.leader(), 1)).isEqualTo(1);
+            cluster.close();
+        }
+    }
+
+    @Test
+    void aRemovalThatEndsAfterTheDemotionIsUnknownAndCanBeRepeated() {
+        begin(4);
+        cluster.run(Duration.ofSeconds(1));
+        int leader = cluster.leader();
+        long going = (leader + 1) % 4 + 1;
+        CompletableFuture<Void> change = member(leader)
+                .change(MemberChanges.none()
+                        .remove(going)
+                        .expecting(member(leader).members()));
+        until(() -> configuration(leader).learners().contains(going));
+        cluster.isolate(leader);
+        RaftException failure = failure(change);
+        assertThat(failure.certainty()).isEqualTo(RaftException.Certainty.UNKNOWN);
+        assertThat(failure).hasMessageContaining("applied in part");
+        cluster.mend();
+        done(member(leader).remove(going));
+    }
+
+    @Test
+    void aChangeThatWaitsEndsWithItsMember() {
+        begin(1);
+        breakIdle(join(true), Defect.DOWN);
+        CompletableFuture<Void> change = member(0).change(MemberChanges.none().promote(2));
+        cluster.run(Duration.ofMillis(500));
+        cluster.close(0);
+        assertThat(failure(change).kind()).isEqualTo(RaftException.Kind.STOPPED);
+    }
+
+    @Test
+    void raftifysCallGivesNoVoteToAnAbsentNodeThatTheMajorityWouldNeed() {
+        begin(1);
+        ChangeConfigArgs args = new ChangeConfigArgs(
+                List.of(cluster.address(cluster.addHost())), List.of(new ConfChangeSingle(ConfChangeType.ADD_NODE, 0)));
+        CompletableFuture<ChangeConfigResponse> answer = new CompletableFuture<>();
+        cluster.network().service(cluster.address(0)).changeConfig(args, new RaftServiceHandler.Reply<>() {
+            @Override
+            public void done(ChangeConfigResponse response) {
+                answer.complete(response);
+            }
+
+            @Override
+            public void failed(String text) {
+                answer.completeExceptionally(new AssertionError(text));
+            }
+        });
+        done(answer);
+        assertThat(answer.join().resultType()).isEqualTo(ChangeConfigResultType.UNKNOWN_ERROR);
+        assertThat(answer.join().error()).contains("learners: 2", "has not stored");
+        assertThat(add(0, 1)).isEqualTo(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aJoinerBesideASilentVoterIsALearnerUntilThatOneIsBackOrRemoved(boolean comesBack) {
+        begin(3);
+        int leader = cluster.leader();
+        int silent = (leader + 1) % 3;
+        breakIdle(silent, Defect.DOWN);
+        int joiner = join(false);
+        assertThat(add(joiner, 1)).isEqualTo(1);
+        long commit = cluster.node(leader).view().commit();
+        cluster.run(Duration.ofSeconds(15));
+        assertThat(cluster.node(leader).view().commit())
+                .as("waiting adds no entries")
+                .isEqualTo(commit);
+        assertThat(configuration(leader).learners()).containsExactly(4L);
+        assertThat(member(joiner).status().warnings())
+                .anySatisfy(warning -> assertThat(warning).contains("does not vote yet", cluster.address(silent)));
+
+        if (comesBack) {
+            cluster.startFirst(silent, 3);
+        } else {
+            done(member(joiner).remove(silent + 1));
+        }
+        until(() -> roles(joiner).get(roles(joiner).size() - 1) == Member.Role.VOTER);
+        assertThat(member(joiner).status().warnings()).isEmpty();
     }
 
     @Test

@@ -298,14 +298,14 @@ final class HarnessBugs {
                     "a voter goes although the others are no majority",
                     COME_AND_GO,
                     "MajorityCheck.java",
-                    "if (answering <= voters.size() / 2) {",
-                    "if (answering < 0) {"),
+                    "return change.hasMajority(proven)",
+                    "return change.hasMajority(change.voters())"),
             new Mutant(
                     "a joiner votes at once",
                     COME_AND_GO,
-                    "MemberTasks.java",
-                    "changes.set(changes.size() - 1, new ConfChangeSingle(type, id));",
-                    ""),
+                    "Join.java",
+                    "ConfChangeType.ADD_LEARNER_NODE,",
+                    "ConfChangeType.ADD_NODE,"),
             new Mutant(
                     "an older copy of a directory is let in",
                     COPIED,
@@ -330,9 +330,9 @@ final class HarnessBugs {
             new Mutant(
                     "one of two voters is removed in one step",
                     COME_AND_GO,
-                    "MemberTasks.java",
-                    "if (voters - leaving.size() > voters / 2 ||",
-                    "if (voters > 0 ||"),
+                    "Reconfiguration.java",
+                    "if (removedVoters(change) == 0 ||",
+                    "if (removedVoters(change) >= 0 ||"),
             new Mutant(
                     "a request whose place was overtaken is lost at once",
                     ONCE,
