@@ -271,4 +271,22 @@ class CopiedDirectoryTest {
         closeAndAwait(follower);
         restart(follower);
     }
+
+    @Test
+    void aMemberIsLetInByOneThatMissedMoreStartsThanItsHistoryHolds() {
+        int leader = cluster.leader();
+        int third = 3 - leader - follower;
+        cluster.isolate(leader);
+        for (int i = 0; i < 40; i++) {
+            cluster.kill(follower);
+            cluster.startFirst(follower, 3);
+            until(() -> cluster.member(follower) != null);
+            assertThat(cluster.runUntilDone(cluster.member(third).propose(1L), LONG))
+                    .isTrue();
+        }
+        cluster.mend();
+        cluster.kill(third);
+        requireRunning(follower);
+        propose(1);
+    }
 }
