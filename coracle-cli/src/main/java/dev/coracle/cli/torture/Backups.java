@@ -47,6 +47,7 @@ final class Backups implements AutoCloseable {
     private final Thread thread = new Thread(this::run, "torture-backups");
     private final CountDownLatch finishing = new CountDownLatch(1);
     private final AtomicInteger complete = new AtomicInteger();
+    private final AtomicInteger compared = new AtomicInteger();
     private final AtomicInteger refused = new AtomicInteger();
 
     /** What was wrong with the last backup, whose files are kept. No other one follows it. */
@@ -71,7 +72,7 @@ final class Backups implements AutoCloseable {
         thread.start();
     }
 
-    /** Begins no further backup, once one is complete. */
+    /** Begins no further backup, once one has been compared with acknowledged writes. */
     void finish() {
         finishing.countDown();
     }
@@ -86,7 +87,10 @@ final class Backups implements AutoCloseable {
         return new Torture.Check(
                 "backups restore what was acknowledged",
                 wrong == null,
-                wrong == null ? "all " + complete + "; " + refused + " more could not be taken" : wrong);
+                wrong == null
+                        ? "all " + complete + ", the last with " + compared + " writes; " + refused
+                                + " more could not be taken"
+                        : wrong);
     }
 
     @Override
@@ -97,7 +101,7 @@ final class Backups implements AutoCloseable {
 
     private void run() {
         try {
-            while (complete.get() == 0) {
+            while (compared.get() == 0) {
                 Thread.sleep(random.nextInt(MEAN_PAUSE_MILLIS));
                 backUpAndCompare();
             }
@@ -133,6 +137,7 @@ final class Backups implements AutoCloseable {
                     + Torture.some(back.lost()));
         }
         Folders.delete(directory);
+        compared.set(back.acknowledged());
         complete.incrementAndGet();
     }
 
