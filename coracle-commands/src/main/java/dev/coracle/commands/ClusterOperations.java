@@ -202,7 +202,7 @@ final class ClusterOperations {
         }
     }
 
-    @Command(name = "promote", description = "Makes a learner a voter.")
+    @Command(name = "promote", description = "Makes a learner a voter, if it keeps up with the log.")
     static final class Promote extends Change {
         Promote() {
             super(client -> id -> client.change(MemberChanges.none().promote(id)));
@@ -221,7 +221,7 @@ final class ClusterOperations {
             description = {
                 "Removes a member for good; it stops if it runs.",
                 "",
-                "Refused while the voters that answer would be no majority without it.",
+                "Refused unless a majority of the other voters keeps up with the log.",
             })
     static final class Remove extends Change {
         Remove() {
