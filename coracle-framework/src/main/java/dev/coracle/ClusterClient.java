@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  * stays with its cluster, as a {@link RaftClient} does. Any thread may call.
  *
  * <p>Every future completes within {@link Builder#requestTimeout}, that of {@link #snapshot} within an hour, and at the latest
- * when the client is closed. Callbacks do not run on threads of the transport.
+ * when the client is closed. Callbacks do not run on threads of the transport. At most 1,024 requests for members, status,
+ * snapshots and backups may be open at a time; further ones fail at once.
  */
 public final class ClusterClient implements AutoCloseable {
     private static final long MOST_PENDING_BYTES = 1 << 20;

@@ -10,11 +10,14 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -25,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Which cluster a client talks to when addresses change hands. */
+/** Which cluster a client talks to when addresses change hands, and how it treats members of older versions. */
 @Timeout(90)
 class ClientClusterTest {
     private Cluster cluster;
@@ -78,11 +81,15 @@ class ClientClusterTest {
         });
     }
 
-    /** Older members end their list before the cluster's id and name. */
     private static World world(boolean olderMembers) {
+        return answering(
+                (kind, answer) -> CompletableFuture.completedFuture(olderMembers ? older(kind, answer) : answer));
+    }
+
+    /** Older members end their list before the cluster's id and name. */
+    private static byte[] older(int kind, byte[] answer) {
         int tail = new ByteWriter().int64(0).text("default").toByteArray().length;
-        return answering((kind, answer) -> CompletableFuture.completedFuture(
-                olderMembers && kind == CallKind.MEMBERS ? Arrays.copyOf(answer, answer.length - tail) : answer));
+        return kind == CallKind.MEMBERS ? Arrays.copyOf(answer, answer.length - tail) : answer;
     }
 
     private RaftClient.Builder<String, Long> client() {
@@ -135,6 +142,27 @@ class ClientClusterTest {
             RaftException refusal = RaftException.of(catchThrowable(wrong.propose("two")::join));
             assertThat(refusal.kind()).isEqualTo(RaftException.Kind.REFUSED);
             assertThat(refusal).hasMessageContainingAll("clusterName", "orders", "default");
+        }
+    }
+
+    @Test
+    void anOlderMembersFirstSnapshotIsNotTrusted() throws Exception {
+        Set<Integer> seen = ConcurrentHashMap.newKeySet();
+        World world = answering((kind, answer) -> {
+            if (kind == CallKind.SNAPSHOT && seen.add(kind)) {
+                return CompletableFuture.completedFuture(
+                        new ByteWriter().int64(1).toByteArray());
+            }
+            return kind == CallKind.BACKUP && seen.add(kind)
+                    ? first.propose("not in the first snapshot").thenApply(line -> answer)
+                    : CompletableFuture.completedFuture(older(kind, answer));
+        });
+        long index = first.proposeWithIndex("one").join().index();
+        try (ClusterClient operator = ClusterClient.builder().addresses(address).open(world)) {
+            assertThat(operator.snapshot(first.members().get(0)).join()).isGreaterThanOrEqualTo(index);
+            ByteArrayOutputStream backup = new ByteArrayOutputStream();
+            operator.backup(backup);
+            assertThat(backup.toString(StandardCharsets.ISO_8859_1)).contains("not in the first snapshot");
         }
     }
 
