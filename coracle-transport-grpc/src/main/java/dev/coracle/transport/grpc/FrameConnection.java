@@ -47,6 +47,9 @@ final class FrameConnection extends ChannelInboundHandlerAdapter {
     /** The sender's last word. The opener's is empty; the other one's tells how the call ended. */
     static final byte END = 1;
 
+    /** The IP address on which the opener listens, in 4 or 16 bytes. Older versions skip it. */
+    static final byte LOCATION = 2;
+
     private static final int HEAD_BYTES = 5;
 
     /** The largest buffer that is kept between frames. */

@@ -4,6 +4,7 @@ import dev.coracle.node.transport.HostPort;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import java.net.InetAddress;
 import java.net.SocketAddress;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -58,6 +59,11 @@ final class FramedClientCall extends ClientCall<Payload, byte[]> implements Fram
     @Override
     public void sendMessage(Payload message) {
         connection.send(FrameConnection.MESSAGE, message);
+    }
+
+    /** Tells the other side the IP address on which this node listens. */
+    void sendLocation(InetAddress ip) {
+        connection.send(FrameConnection.LOCATION, Payload.of(ip.getAddress()));
     }
 
     @Override

@@ -5,9 +5,13 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.Status;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** A call that another node has opened by a {@link FrameConnection}. */
 final class FramedServerCall extends ServerCall<byte[], Payload> implements FrameConnection.Receiver {
@@ -15,6 +19,7 @@ final class FramedServerCall extends ServerCall<byte[], Payload> implements Fram
     private final Executor executor;
     private final Listener<byte[]> listener;
     private volatile boolean ended;
+    private volatile @Nullable InetAddress location;
     final FrameConnection connection;
 
     /**
@@ -97,7 +102,25 @@ final class FramedServerCall extends ServerCall<byte[], Payload> implements Fram
             executor.execute(() -> listener.onMessage(bytes));
         } else if (kind == FrameConnection.END) {
             executor.execute(listener::onHalfClose);
+        } else if (kind == FrameConnection.LOCATION) {
+            try {
+                location = InetAddress.getByAddress(bytes);
+            } catch (UnknownHostException wrongLength) {
+                location = null;
+            }
         }
+    }
+
+    /** The caller's IP address: the one on which it says it listens, or else the one from which it calls. */
+    @Nullable
+    InetAddress callerIp() {
+        if (!(Connection.of(attributes).remote() instanceof InetSocketAddress remote)) {
+            return null;
+        }
+        InetAddress stated = location;
+        InetAddress source = remote.getAddress();
+        // Another machine's loopback address would lead to this machine.
+        return stated == null || (stated.isLoopbackAddress() && !source.isLoopbackAddress()) ? source : stated;
     }
 
     @Override

@@ -14,7 +14,6 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallExecutorSupplier;
 import io.grpc.netty.NettyServerBuilder;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.nio.channels.UnresolvedAddressException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -154,9 +153,7 @@ public final class GrpcTransport implements Transport {
     }
 
     private Server newServer(UnaryService unary) {
-        HostPort address = config.listenAddress;
-        NettyServerBuilder builder = NettyServerBuilder.forAddress(
-                        new InetSocketAddress(address.host(), address.port()), config.serverCredentials)
+        NettyServerBuilder builder = NettyServerBuilder.forAddress(context.listenAddress, config.serverCredentials)
                 .channelFactory(doorkeeper::newServerChannel)
                 .bossEventLoopGroup(context.network.eventLoops)
                 .workerEventLoopGroup(context.network.eventLoops)

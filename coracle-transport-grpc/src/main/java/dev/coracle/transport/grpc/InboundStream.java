@@ -8,7 +8,6 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.grpc.SynchronizationContext;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -65,10 +64,7 @@ final class InboundStream {
     /** The peer's IP address; null if the stream is gRPC's, since that peer may not take frames. */
     @Nullable
     InetAddress sourceOfFrames() {
-        return call instanceof FramedServerCall
-                        && Connection.of(call.getAttributes()).remote() instanceof InetSocketAddress remote
-                ? remote.getAddress()
-                : null;
+        return call instanceof FramedServerCall framed ? framed.callerIp() : null;
     }
 
     /** Ends it, from outside. */

@@ -142,7 +142,7 @@ final class PeerService {
         }
     }
 
-    /** The IP address from which a peer is sending frames to this node now; null if it is not. */
+    /** The IP address of a peer that is sending frames to this node now; null if it is not. */
     @Nullable
     InetAddress sourceOf(long node) {
         InboundStream stream = streams.get(node);

@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * the link begins once more with one, before any message has left.
  *
  * <p>Caches keep the old IP address of a peer that has moved. So when its name does not lead to the peer, every other attempt
- * guesses the IP address from which the peer calls. That may be a proxy's, so requests follow only after a handshake there.
+ * guesses the IP address that the peer's own stream shows. That may be a proxy's, so requests follow only after a handshake there.
  */
 final class StreamLink extends Link {
     private static final Logger LOG = LoggerFactory.getLogger(GrpcTransport.class);
@@ -49,7 +49,7 @@ final class StreamLink extends Link {
     /** Whether the last attempt went by the peer's name, and was not accepted. */
     private boolean nameFailed;
 
-    /** @param source tells the IP address from which the peer calls this node, if it does */
+    /** @param source tells the peer's IP address while it calls this node */
     StreamLink(TransportContext context, long peer, Supplier<@Nullable InetAddress> source) {
         super(context, peer);
         this.source = source;
@@ -80,6 +80,11 @@ final class StreamLink extends Link {
                 FrameConnection.PREFACE,
                 context.config.maxFrameBytes);
         begin(new Attempt(target, channel, call, remote, guess));
+        InetAddress own = context.listenAddress.getAddress();
+        if (!own.isAnyLocalAddress()) {
+            // On a machine with several IP addresses, the connection may come from another one.
+            call.sendLocation(own);
+        }
     }
 
     private void begin(Attempt attempt) {
@@ -190,7 +195,7 @@ final class StreamLink extends Link {
             onAccepted(attempt, answer.incarnation());
         } else if (attempt.guess != null) {
             // Whoever listens there is not known to be the peer, so its refusal means nothing.
-            abandon(attempt, "it is not at " + attempt.guess.getHostAddress() + ", from where it calls");
+            abandon(attempt, "it is not at " + attempt.guess.getHostAddress() + " either");
         } else {
             // Another node may have got the peer's IP address: the next attempt looks the name up again.
             context.network.discard(attempt.target, attempt.channel);

@@ -9,6 +9,7 @@ import dev.coracle.raft.RandomSource;
 import io.grpc.InsecureServerCredentials;
 import io.grpc.Status;
 import io.grpc.SynchronizationContext;
+import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
@@ -28,6 +29,7 @@ final class TransportContext {
     final Codec<Batch> batches;
     final Codec<SnapshotHead> snapshotHeads;
     final Network network;
+    final InetSocketAddress listenAddress;
 
     /** TLS for frames that come in; null if none come, or without TLS. */
     final @Nullable FrameTls tls;
@@ -50,6 +52,7 @@ final class TransportContext {
 
     TransportContext(GrpcTransportConfig config) {
         this.config = config;
+        listenAddress = new InetSocketAddress(config.listenAddress.host(), config.listenAddress.port());
         messages = config.dialect.codec().messages();
         batches = new Batch.Format(messages, config.maxFrameMessages);
         snapshotHeads = new SnapshotHead.Format(messages);

@@ -35,6 +35,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 /** How nodes talk without gRPC, and what becomes of those who say something else. */
 class FrameConnectionTest {
@@ -218,9 +220,22 @@ class FrameConnectionTest {
 
     @Test
     void aPeerWhoseNameLeadsNowhereIsReachedWhereItCallsFrom() throws Exception {
+        assertReachedWithoutItsName("127.0.0.1:0");
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX) // Other systems have a single loopback address.
+    void aPeerThatCallsFromAnotherOfItsAddressesIsReachedWhereItListens() throws Exception {
+        assertReachedWithoutItsName("127.0.0.3:0");
+    }
+
+    private void assertReachedWithoutItsName(String listenAddress) throws Exception {
         GrpcTransport a = open(config(1), new RecordingInbound());
-        GrpcTransport b =
-                open(config(2).callHandler((from, kind, request, responder) -> responder.answer(request)), inbound);
+        GrpcTransport b = open(
+                config(2)
+                        .listenAddress(listenAddress)
+                        .callHandler((from, kind, request, responder) -> responder.answer(request)),
+                inbound);
         // No server is asked for a name that none can have.
         String address =
                 "moved..away:" + HostPort.parse(b.boundAddress(), "address").port();
