@@ -36,6 +36,25 @@ class HangingMachineTest {
 
     @Test
     @Timeout(60)
+    void aQueryThatHangsEndsByItsDeadlineAndIsReported() throws Exception {
+        Hanging machine = new Hanging();
+        try (var raft = Raft.builder(machine, Codec.int64(), Codec.int64())
+                .raftAddress("127.0.0.1:0")
+                .inMemory()
+                .tickInterval(Duration.ofMillis(10))
+                .start()) {
+            var read = raft.read(Consistency.STALE, hanging -> hanging.released.join(), Duration.ofMillis(500));
+
+            assertThatThrownBy(read::get).hasCauseInstanceOf(RaftException.class);
+            while (!raft.statusAsync().get().activity().unreadyReason().contains("running a query")) {
+                Thread.onSpinWait();
+            }
+            machine.released.complete(0L);
+        }
+    }
+
+    @Test
+    @Timeout(60)
     void itIsReportedAndTheMemberStillCloses() throws Exception {
         CompletableFuture<String> logged = new CompletableFuture<>();
         AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {

@@ -8,6 +8,7 @@ import dev.coracle.raft.Message;
  */
 final class Readiness {
     private static final long NO_TARGET = -1;
+    private static final long NEVER = Long.MAX_VALUE;
 
     private final long electionTicks;
     private final Standing standing;
@@ -17,11 +18,14 @@ final class Readiness {
 
     /**
      * Whether the leader has had the chance to say what is committed. An append says it. A heartbeat says only what this node
-     * has, but its note has arrived by the time of the next one.
+     * has, but its note has arrived by the time of one in a later tick.
      */
     private boolean informed;
 
-    private boolean heardHeartbeat;
+    private long firstHeardTick = NEVER;
+
+    /** Whether the leader has sent an append. It sends none to a node that needs a snapshot. */
+    private boolean getsAppends;
 
     /** The index that is followed, since when, and where the log ended then. */
     private long target = NO_TARGET;
@@ -42,15 +46,17 @@ final class Readiness {
 
     /** Notes a message of the current leader. */
     void heard(Message message) {
-        informed |= heardHeartbeat || !(message instanceof Message.Heartbeat);
-        heardHeartbeat = true;
+        getsAppends |= message instanceof Message.Append;
+        firstHeardTick = Math.min(firstHeardTick, ticks.now());
+        informed |= getsAppends || ticks.now() > firstHeardTick;
     }
 
     /** Called at the end of each turn. */
     void update() {
         if (!standing.knowsLeader()) {
             informed = false;
-            heardHeartbeat = false;
+            firstHeardTick = NEVER;
+            getsAppends = false;
             caughtUp = false;
             target = NO_TARGET;
         } else if ((informed || standing.leads()) && standing.applied() >= target) {
@@ -79,13 +85,14 @@ final class Readiness {
         if (standing.applied() < snapshotIndex) {
             return "it is restoring the snapshot at entry " + snapshotIndex;
         }
-        if (caughtUp && !isOverdue()) {
+        boolean lacksEntries = !standing.leads() && log.lastIndex() < standing.leaderCommit();
+        if (caughtUp && !isOverdue() && (getsAppends || !lacksEntries)) {
             return "";
         }
         if (target == NO_TARGET) {
             return "it has not yet heard from the leader what is committed";
         }
         return "it is " + (standing.leaderCommit() - standing.applied()) + " entries behind"
-                + (log.lastIndex() < target ? ", and awaits them or a snapshot" : "");
+                + (lacksEntries ? ", and awaits them or a snapshot" : "");
     }
 }

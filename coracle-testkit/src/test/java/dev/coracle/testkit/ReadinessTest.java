@@ -60,7 +60,7 @@ class ReadinessTest {
             }
 
             assertThat(status.isReady()).isTrue();
-            assertThat(status.applied()).isGreaterThanOrEqualTo(index);
+            assertThat(status.applied()).as("%s", status).isGreaterThanOrEqualTo(index);
         }
     }
 }
