@@ -6,7 +6,7 @@ import java.util.Objects;
 /**
  * A member of a cluster. Later versions may add components: use the accessors.
  *
- * @param id its id, unsigned, not 0 and none of the two highest, never used again after its removal
+ * @param id its id, unsigned, not 0 and none of the two highest, in a native cluster never used again after its removal
  * @param address where the other members reach it, {@code host:port}
  * @param role what it does
  */

@@ -73,7 +73,7 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
 
     /**
      * Keeps log, snapshots and identity in memory, instead of in a {@link #dataDirectory}: for tests, caches and examples.
-     * What is acknowledged is in the memory of a majority of the members and nowhere else, so <b>everything is lost once
+     * What is acknowledged is in the memory of a majority of the members and nowhere else, so <b>the cluster is lost once
      * half of them have stopped</b> without others in their place.
      *
      * <p>A member that is started again is a new one, whatever it was before, as with an emptied directory. With {@link

@@ -53,6 +53,7 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.lang.reflect.Method;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -444,6 +445,7 @@ final class FakeRaftify implements AutoCloseable {
         add(service, "RequestId", RequestIdArgs.CODEC, RequestIdResponse.CODEC, this::requestId);
         add(service, "ChangeConfig", ChangeConfigArgs.CODEC, ChangeConfigResponse.CODEC, this::changeConfig);
         add(service, "Propose", ProposeArgs.CODEC, ProposeResponse.CODEC, (args, call) -> {
+            fault = "Propose was called, which ends a leader of raftify during a transfer";
             if (leads()) {
                 propose(args.msg().array(), entry -> call.answer(new ProposeResponse("")));
             } else {

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -53,5 +55,39 @@ class RaftListenerTest {
         raft.close();
         assertThat(List.of(next(), next())).containsExactly("lost", "stopped: CLOSED");
         assertThat(raft.isLeader()).isFalse();
+    }
+
+    @Test
+    void aNewLeaderHasAppliedWhatWasAcknowledgedBeforeItsListenerHearsOfIt() throws Exception {
+        Semaphore applying = new Semaphore(0);
+        Codec<String> gated = Codec.of(Codec.utf8()::encode, bytes -> {
+            applying.acquireUninterruptibly();
+            return Codec.utf8().decode(bytes);
+        });
+        Stock behind = new Stock();
+        Function<Stock, RaftBuilder<String, Long, Stock>> builder =
+                stock -> Raft.builder(stock, stock == behind ? gated : Codec.utf8(), Codec.int64())
+                        .raftAddress("127.0.0.1:0")
+                        .inMemory()
+                        .requestTimeout(Cluster.PATIENCE);
+        RaftListener listener = new RaftListener() {
+            @Override
+            public void onLeadershipGained(long term) {
+                news.add("pieces: " + behind.pieces());
+            }
+        };
+        try (var first = builder.apply(new Stock()).start();
+                var second = builder.apply(behind)
+                        .join(first.raftAddress())
+                        .listener(listener)
+                        .start()) {
+            try {
+                first.propose("+3").join();
+                first.transferLeadership(second.id()).join();
+            } finally {
+                applying.release();
+            }
+            assertThat(next()).isEqualTo("pieces: 3");
+        }
     }
 }

@@ -73,6 +73,21 @@ class RaftifyServiceTest {
     }
 
     @Test
+    void aMemberWithoutALeaderDoesNotAnswerWrongLeader() throws Exception {
+        List<Member> members = Cluster.listed(3);
+        cluster.with(builder -> builder.requestTimeout(Duration.ofMillis(100)));
+        String address = members.get(2).address();
+        cluster.startListed(members.get(2), members);
+        RaftServiceClient lonely = network.raftService(address);
+        assertThat(lonely.requestId(new RequestIdArgs(address), TIMEOUT).join().code())
+                .isEqualTo(ResultCode.ERROR);
+        ChangeConfigArgs change =
+                new ChangeConfigArgs(List.of(address), List.of(new ConfChangeSingle(ConfChangeType.REMOVE_NODE, 3)));
+        assertThat(lonely.changeConfig(change, TIMEOUT).join().resultType())
+                .isEqualTo(ChangeConfigResultType.TIMEOUT_ERROR);
+    }
+
+    @Test
     void idsAreGivenOnce() {
         RequestIdResponse one =
                 client.requestId(new RequestIdArgs("127.0.0.1:1"), TIMEOUT).join();

@@ -81,6 +81,7 @@ class RefusedCommandTest {
         Raft<String, Long, Stock> leader = cluster.leader();
         assertThat(refusal(leader.session(refused.id(), 1), "-1"))
                 .hasMessageContaining("refused the command, once, at ");
+        refusal(follower.session(refused.id(), 1), "-1");
         assertThat(leader.session(cleared.id(), 1).propose("clear").join()).isNull();
     }
 

@@ -103,4 +103,9 @@ class EntryTest {
         assertThat(new EntryId(term, index).isAtLeast(new EntryId(otherTerm, otherIndex)))
                 .isEqualTo(atLeast);
     }
+
+    @Test
+    void itsTextHasTheSizeOfTheDataButNotTheData() {
+        assertThat(Entry.normal(new byte[] {'p', 'i', 'n'})).hasToString("0/0 EntryNormal 3 bytes");
+    }
 }

@@ -80,6 +80,7 @@ class MonitoringEndpointsTest {
         assertThat(endpoints.get("/health/live"))
                 .isEqualTo(new MonitoringEndpoints.Response(
                         503, "text/plain; charset=utf-8", "the member has stopped: it was closed\n"));
+        assertThat(endpoints.get("/metrics").status()).isEqualTo(200);
         assertThat(endpoints.get("/health/ready").status()).isEqualTo(503);
     }
 

@@ -361,7 +361,7 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
-         * How many bytes of entries at the end of the log are kept in memory, and never more than about 8,000 entries;
+         * How many bytes of entries at the end of the log are kept in memory, and never more than about 9,000 entries;
          * older ones are read from the disk when a follower that is behind, or the state machine, needs them. Greater
          * than 0, default 32 MiB.
          */

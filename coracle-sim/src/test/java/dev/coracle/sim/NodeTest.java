@@ -449,6 +449,32 @@ class NodeTest {
     }
 
     @Test
+    void oneEntryPassesEveryLimitInBytes() {
+        SimCluster cluster = cluster(
+                config -> config.maxSizePerMessage(1)
+                        .maxUncommittedBytes(1)
+                        .maxInboundBytes(1)
+                        .maxBatchBytes(1),
+                1L,
+                2L,
+                3L);
+        electLeader(cluster);
+        proposeAndWait(cluster, 1);
+        assertThat(cluster.runUntil(
+                        () -> register(cluster, follower(cluster)).numbers().size() == 1, 5 * SECOND))
+                .isTrue();
+    }
+
+    @Test
+    void theEntriesKeptBeforeASnapshotAreLimitedInBytes() {
+        SimCluster cluster = cluster(config -> config.snapshotBytes(400).catchUpEntries(1_000), 1L);
+        electLeader(cluster);
+        proposeAndWait(cluster, 200);
+        NodeStatus status = status(cluster, 1);
+        assertThat(status.snapshot().index() - status.firstIndex()).isBetween(1L, 400L / 8);
+    }
+
+    @Test
     void aNodeThatIsALittleBehindNeedsNoSnapshot() {
         SimCluster cluster = cluster(config -> config.snapshotEntries(20).catchUpEntries(100), 1L, 2L, 3L);
         electLeader(cluster);

@@ -154,6 +154,24 @@ class StorageObserverTest {
         assertThat(recorder(1).misses).isEqualTo(1);
     }
 
+    @Test
+    void theCacheIsLimitedInEntriesHoweverSmallTheyAre() {
+        SimCluster cluster = cluster(config -> config.snapshotEntries(100_000), 1L, 2L, 3L);
+        long leader = cluster.leader();
+        long behind = leader % 3 + 1;
+        cluster.crash(behind);
+        for (int count = 1; count <= 10_000; count++) {
+            cluster.node(leader)
+                    .propose(Register.command(count, 8), cluster.clock().nanoTime() + SECOND, new Answer<>());
+            if (count % 1_000 == 0) {
+                awaitNumbers(cluster, leader, count);
+            }
+        }
+        cluster.restart(behind);
+        awaitNumbers(cluster, behind, 10_000);
+        assertThat(recorder(leader).misses).isPositive();
+    }
+
     /** What is read from the disk for one follower must not take the place of what another one needs next. */
     @Test
     void aFollowerFarBehindIsServedFromTheDiskWithoutEvictingTheCache() {

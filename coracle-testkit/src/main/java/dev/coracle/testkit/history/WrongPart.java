@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * is left out only if nothing that it may have done would help. Of an operation that was tried again the part has all
  * attempts.
  *
- * <p>The part is small: if it is found within a bounded number of steps, as it nearly always is, none of its operations
+ * <p>The part is small: if it is found within a bounded number of steps, none of its operations
  * can be left out. It is not always the smallest of all there are.
  *
  * @param <I> the inputs

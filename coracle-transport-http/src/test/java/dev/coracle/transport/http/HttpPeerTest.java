@@ -620,6 +620,22 @@ class HttpPeerTest {
     }
 
     @Test
+    void closingLeavesNoThreads() throws Exception {
+        var before = Thread.getAllStackTraces().keySet();
+        HttpTransport transport = open();
+        RawClient client = client(transport);
+        client.request("POST /raft", SIGNED, bytes(heartbeat(2, 1, 3)));
+        assertThat(client.response().status()).isEqualTo(204);
+        transport.close();
+        for (Thread thread : Thread.getAllStackTraces().keySet()) {
+            if (!before.contains(thread) && thread.getName().startsWith("coracle-")) {
+                thread.join(20_000);
+                assertThat(thread.isAlive()).as(thread.getName()).isFalse();
+            }
+        }
+    }
+
+    @Test
     void aStrangerThatTellsWhereItIsGetsAnswers() throws Exception {
         HttpTransport a = open();
         RecordingInbound in = new RecordingInbound();

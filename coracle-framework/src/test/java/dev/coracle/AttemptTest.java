@@ -1,0 +1,172 @@
+package dev.coracle;
+
+import static dev.coracle.RaftException.Certainty.NOT_DONE;
+import static dev.coracle.RaftException.Certainty.UNKNOWN;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import dev.coracle.node.Failure;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** The certainty with which a session's command ends, for scripted answers in simulated time. */
+class AttemptTest {
+    private static final SessionId SESSION = new SessionId(1, 1);
+    private static final byte[] RESULT = Wire.result(new Tasks.Propose<>(new byte[1], Codec.int64()), 7L);
+
+    private final Script script = new Script();
+    private final Requests<String, Long> requests = new Requests<>(
+            new Requests.Terms<>(
+                    Codec.utf8(),
+                    Codec.int64(),
+                    AttemptTest::check,
+                    () -> 1L,
+                    100,
+                    1_000,
+                    Duration.ofSeconds(1),
+                    name -> name),
+            script);
+
+    private static void check(String command) {
+        if (command.equals("expired")) {
+            throw new CommandRefusedException("too late");
+        }
+    }
+
+    /** Answers each try from a list, whose last answer is repeated. */
+    private static final class Script extends Route implements Requests.Side {
+        private final Queue<byte[]> answers = new ArrayDeque<>();
+        private long nowNanos;
+
+        void answer(byte[]... next) {
+            answers.clear();
+            answers.addAll(Arrays.asList(next));
+        }
+
+        @Override
+        <T> void send(Attempt<T> attempt, long leftNanos) {
+            attempt.answered(answers.size() > 1 ? answers.remove() : answers.element(), 1);
+        }
+
+        @Override
+        void schedule(Runnable task, long delayNanos) {
+            if (!parked().isEmpty()) {
+                nowNanos += delayNanos;
+                task.run();
+            }
+        }
+
+        @Override
+        long nanoTime() {
+            return nowNanos;
+        }
+
+        @Override
+        long firstTryNanos() {
+            return Long.MAX_VALUE;
+        }
+
+        @Override
+        boolean hasStopped() {
+            return false;
+        }
+
+        @Override
+        Failure notRunning() {
+            return AttemptTest.failure(Failure.Kind.STOPPED);
+        }
+
+        @Override
+        boolean knowsLeader(long expected) {
+            return false;
+        }
+
+        @Override
+        public Route route() {
+            return this;
+        }
+
+        @Override
+        public <T> Promise<T> newPromise() {
+            return new Answers(World.real().threads(), null).newPromise();
+        }
+
+        @Override
+        public byte[] wrap(byte[] command) {
+            return command;
+        }
+
+        @Override
+        public Member leader(long told) {
+            return null;
+        }
+
+        @Override
+        public Throwable failure() {
+            return null;
+        }
+    }
+
+    private static Failure failure(Failure.Kind kind) {
+        return new Failure(kind, 1, kind.name());
+    }
+
+    private static RaftException.Certainty certainty(CompletableFuture<?> future) {
+        assertThat(future).isCompletedExceptionally();
+        return RaftException.of(catchThrowable(future::join)).certainty();
+    }
+
+    private ClientSession<String, Long> opened() {
+        return new ClientSession<>(requests, SESSION, 1, false);
+    }
+
+    @Test
+    void noFailureOfALaterTryRemovesTheDoubt() {
+        for (Failure.Kind kind : Failure.Kind.values()) {
+            script.answer(Wire.failure(failure(kind)));
+            assertThat(certainty(opened().propose("x")).name())
+                    .isEqualTo(kind.certainty().name());
+            assertThat(certainty(requests.session(SESSION, 1).propose("x")))
+                    .as("resumed, %s", kind)
+                    .isEqualTo(UNKNOWN);
+            script.answer(Wire.failure(failure(Failure.Kind.TIMED_OUT)), Wire.failure(failure(kind)));
+            assertThat(certainty(opened().propose("x"))).as("%s", kind).isEqualTo(UNKNOWN);
+        }
+    }
+
+    @Test
+    void aRefusalByTheLogRemovesTheDoubt() {
+        script.answer(
+                Wire.failure(failure(Failure.Kind.TIMED_OUT)),
+                Wire.refusalByLog(failure(Failure.Kind.COMMAND_REFUSED)));
+        assertThat(certainty(requests.session(SESSION, 1).propose("x"))).isEqualTo(NOT_DONE);
+    }
+
+    @Test
+    void aQueryLeavesNoDoubt() {
+        script.answer(
+                Wire.failure(failure(Failure.Kind.TIMED_OUT)), Wire.failure(failure(Failure.Kind.COMMAND_REFUSED)));
+        assertThat(certainty(requests.query("x", requests.timeout()))).isEqualTo(NOT_DONE);
+    }
+
+    @Test
+    void aCommandWithoutASessionIsNotRepeatedAfterAnUnknownOutcome() {
+        script.answer(Wire.failure(failure(Failure.Kind.TIMED_OUT)), RESULT);
+        assertThat(certainty(requests.propose("x", requests.timeout()))).isEqualTo(UNKNOWN);
+    }
+
+    @Test
+    void aResumedSessionDoubtsItsOwnCheckForOneWindow() {
+        ClientSession<String, Long> session = requests.session(SESSION, 5);
+        script.answer(RESULT);
+        for (int i = 0; i < Sessions.WINDOW; i++) {
+            assertThat(certainty(session.propose("expired"))).isEqualTo(UNKNOWN);
+            assertThat(session.propose("x")).isCompletedWithValue(7L);
+        }
+        assertThat(certainty(session.propose("expired"))).isEqualTo(NOT_DONE);
+    }
+}
