@@ -87,6 +87,36 @@ class ReleasedMemberTest {
                 .start();
     }
 
+    /** Skips log lines that come before the address. */
+    private static String addressOf(Process founder) {
+        return founder.inputReader()
+                .lines()
+                .filter(line -> line.startsWith("127.0.0.1:"))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** The released member gets votes that carry a commit index, and the empty entries of the check. */
+    @ParameterizedTest(allowZeroInvocations = true)
+    @MethodSource("dev.coracle.examples.Released#versions")
+    void aReleasedVoterCountsWhenThisVersionChangesTheVoters(Path version, @TempDir Path folder) throws Exception {
+        Process founder = startFounder(version, folder.resolve("1"));
+        try (Raft<Long, Long, Sum> second =
+                builder(folder.resolve("2")).join(addressOf(founder)).start()) {
+            second.transferLeadership(second.id()).join();
+            try (Raft<Long, Long, Sum> third =
+                    builder(folder.resolve("3")).join(second.raftAddress()).start()) {
+                assertThat(third.status().configuration().voters()).hasSize(3);
+                third.leave().join();
+            }
+            assertThat(second.propose(1L).join()).isEqualTo(1);
+            second.remove(1).join();
+            assertThat(second.propose(1L).join()).isEqualTo(2);
+        } finally {
+            founder.destroyForcibly();
+        }
+    }
+
     @ParameterizedTest(allowZeroInvocations = true)
     @MethodSource("dev.coracle.examples.Released#versions")
     void allAreReplacedUnderLoad(Path version, @TempDir Path folder) throws Exception {
@@ -95,7 +125,7 @@ class ReleasedMemberTest {
         AtomicBoolean over = new AtomicBoolean();
         AtomicLong acknowledged = new AtomicLong();
         try {
-            String address = founder.inputReader().readLine();
+            String address = addressOf(founder);
             for (int id = 2; id <= 3; id++) {
                 members.add(builder(folder.resolve("" + id)).join(address).start());
             }
