@@ -122,7 +122,7 @@ class Promise<T extends @Nullable Object> extends CompletableFuture<T> {
 
     @SuppressWarnings({"unchecked", "NullAway"}) // The value is null only where the type allows it.
     private T value() {
-        return outcome == NULL ? null : (T) outcome;
+        return NULL.equals(outcome) ? null : (T) outcome;
     }
 
     @Override
