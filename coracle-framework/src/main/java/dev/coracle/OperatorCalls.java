@@ -8,7 +8,6 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
@@ -76,12 +75,10 @@ final class OperatorCalls {
                 LONGEST_SNAPSHOT,
                 () -> find()
                         // A cluster of raft-rs's dialect takes snapshots, but refuses to list its members.
-                        .exceptionallyCompose(trouble -> cluster.acceptsAnyClusterAt(address)
-                                        && Calls.is(
-                                                CallException.Kind.REFUSED,
-                                                Objects.requireNonNullElse(trouble.getCause(), trouble))
-                                ? CompletableFuture.completedFuture(new Answer(0, address, cluster.members()))
-                                : CompletableFuture.failedFuture(trouble))
+                        .exceptionallyCompose(trouble ->
+                                cluster.acceptsAnyClusterAt(address) && endedBy(CallException.Kind.REFUSED, trouble)
+                                        ? CompletableFuture.completedFuture(new Answer(0, address, cluster.members()))
+                                        : CompletableFuture.failedFuture(trouble))
                         .thenCompose(found -> take(found.clusterId(), address)
                                 .thenCompose(taken -> taken.byOlderMember
                                         ? coverCommitted(found, address, taken)
@@ -136,7 +133,20 @@ final class OperatorCalls {
                 }));
     }
 
+    /** Searches twice if a known cluster is silent: a single lost or slow answer should not fail the request. */
     private CompletableFuture<Answer> find() {
+        return search().exceptionallyCompose(
+                        trouble -> cluster.id() != 0 && endedBy(CallException.Kind.DEADLINE, trouble)
+                                ? search()
+                                : CompletableFuture.failedFuture(trouble));
+    }
+
+    /** Tells how the last call of a failed search ended. */
+    private static boolean endedBy(CallException.Kind kind, Throwable trouble) {
+        return Calls.cause(trouble).getCause() instanceof CallException last && last.kind() == kind;
+    }
+
+    private CompletableFuture<Answer> search() {
         return ClientSearch.begin(cluster, worker, ClientSearch.Goal.MEMBER, List.of());
     }
 
