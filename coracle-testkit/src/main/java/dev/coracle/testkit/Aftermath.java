@@ -190,7 +190,7 @@ final class Aftermath {
                 Invariant.RECOVERY,
                 () -> voters().size() > 1 && cluster.member(second) != null,
                 "nobody comes to vote in the new cluster");
-        cluster.onMember(second, Raft::leave);
+        cluster.onMember(second, "Raft.leave/0", Raft::leave);
         until(Invariant.RECOVERY, () -> cluster.stopReason(second) != null, "a member cannot leave");
         cluster.crash(first);
         cluster.startFounder(first, List.of());
@@ -222,7 +222,7 @@ final class Aftermath {
             }
         }
         cluster.note("host " + leaving + ": leaves while " + down + " others are down");
-        cluster.onMember(leaving, Raft::leave);
+        cluster.onMember(leaving, "Raft.leave/0", Raft::leave);
         cluster.run(WHILE);
         until(Invariant.RECOVERY, () -> cluster.leader() >= 0, "a member left that was needed");
         recover();

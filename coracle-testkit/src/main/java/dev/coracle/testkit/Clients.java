@@ -1,29 +1,24 @@
 package dev.coracle.testkit;
 
+import dev.coracle.ClientSession;
 import dev.coracle.Consistency;
-import dev.coracle.Raft;
+import dev.coracle.Proposer;
+import dev.coracle.RaftClient;
 import dev.coracle.RaftException;
-import dev.coracle.SessionId;
 import dev.coracle.StateMachine;
 import dev.coracle.testkit.history.History;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.SplittableRandom;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.function.Function;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The clients of a workload: each asks one member after the other, one action at a time, and writes down what it saw.
+ * The clients of a workload: each does one action at a time, at any member or through a {@link RaftClient}, and records what it saw.
  * Some stop waiting before their time; what they asked for may happen all the same.
  */
 final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>> implements Nemesis.Crowd {
-    /** How long a member that is not paused takes at most to say that the time of a request is over. */
-    private static final Duration GRACE = Duration.ofMillis(100);
-
     private static final int MOST_TRIES = 6;
 
     /**
@@ -34,11 +29,6 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
      * @param timeout how long a member may try what it is asked
      */
     record Manners(boolean sessions, boolean leases, Duration timeout) {
-        /** When the time of a request is over in any case: by a clock that is slow. */
-        Duration latest() {
-            return timeout.multipliedBy(9).dividedBy(8);
-        }
-
         /** How long a client waits for a member that may be paused or dead. */
         Duration patience() {
             return timeout.multipliedBy(2);
@@ -46,7 +36,10 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
     }
 
     private final Manners manners;
-    private final SimulatedCluster<C, R> cluster;
+    private final SimulatedCluster<Numbered<C>, Numbered<R>> cluster;
+    private final Application<C, R, S> application;
+    private final Ledger ledger;
+    private final RemoteClient<RaftClient<Numbered<C>, Numbered<R>>> remote;
     private final Workload<C, R, S> workload;
     private final SplittableRandom random;
     private final History<Object, R> history = new History<>();
@@ -58,7 +51,10 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
     private int crowd;
 
     Clients(
-            SimulatedCluster<C, R> cluster,
+            SimulatedCluster<Numbered<C>, Numbered<R>> cluster,
+            Application<C, R, S> application,
+            Ledger ledger,
+            RemoteClient<RaftClient<Numbered<C>, Numbered<R>>> remote,
             Workload<C, R, S> workload,
             SplittableRandom random,
             int actions,
@@ -66,6 +62,9 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
             Manners manners) {
         this.manners = manners;
         this.cluster = cluster;
+        this.application = application;
+        this.ledger = ledger;
+        this.remote = remote;
         this.workload = workload;
         this.random = random;
         this.actions = actions;
@@ -74,7 +73,7 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
         this.meanPauseNanos = 20_000_000 + random.nextLong(180_000_000);
         int count = 2 + random.nextInt(8);
         for (int i = 0; i < count; i++) {
-            clients.add(new Client("client " + i));
+            clients.add(new Client("client " + i, i % 3 == 1));
         }
     }
 
@@ -88,13 +87,7 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
 
     /** Tells whether all that was to be asked was asked, and nobody waits. */
     boolean areDone() {
-        // Asked after each event: a stream would take longer than many of those.
-        for (Client client : clients) {
-            if (client.waiting) {
-                return false;
-            }
-        }
-        return left <= 0;
+        return left <= 0 && clients.stream().noneMatch(client -> client.waiting);
     }
 
     @Override
@@ -107,13 +100,18 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
     @Override
     public void readAll(int host) {
         for (Workload.Action<C, R, S> query : workload.lastQueries()) {
-            new Client("one of the crowd " + ++crowd).ask(query, host, false);
+            if (cluster.member(host) != null) {
+                new Client("one of the crowd " + ++crowd).ask(query, host, false);
+            }
         }
     }
 
     /** Asks a member the last queries; false if one failed. */
     boolean askLast(int host) {
         for (Workload.Action<C, R, S> query : workload.lastQueries()) {
+            if (cluster.member(host) == null) {
+                return false;
+            }
             Client reader = new Client("last reader of member " + host);
             reader.ask(query, host, false);
             if (!cluster.runUntil(() -> !reader.waiting, manners.patience()) || !reader.lastWasOk) {
@@ -125,13 +123,23 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
 
     private final class Client {
         private final String name;
+        private final boolean isRemote;
         private boolean waiting;
         private boolean lastWasOk;
-        private @Nullable SessionId session;
+        private @Nullable ClientSession<Numbered<C>, Numbered<R>> session;
+
+        /** The member or client that opened the session. */
+        private @Nullable Proposer<?, ?> opener;
+
         private long nextSequence = 1;
 
         Client(String name) {
+            this(name, false);
+        }
+
+        Client(String name, boolean isRemote) {
             this.name = name;
+            this.isRemote = isRemote;
         }
 
         private void rest() {
@@ -165,97 +173,44 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
             int operation = stale
                     ? history.invokeStale(name, cluster.life(host), action.input(), now)
                     : history.invoke(name, action.input(), now);
+            Numbered<C> request = application.request(action, cluster.host(host));
             if (manners.sessions && goesOn && action.command() != null) {
-                new InSession(this, operation, Objects.requireNonNull(action.command())).tryOn(host);
+                new InSession(this, operation, request).tryOn(host);
                 return;
             }
             boolean[] ended = {false};
-            cluster.within(host, () -> send(action, host, operation, ended, goesOn));
-            // Whoever is asked may be paused or dead: a client has its own patience.
-            boolean impatient = random.nextInt(20) == 0;
-            cluster.after(impatient ? manners.timeout.dividedBy(20) : manners.patience(), () -> {
+            Consumer<Runnable> endOnce = record -> {
                 if (!ended[0]) {
                     ended[0] = true;
-                    history.unknown(operation, cluster.time().toNanos());
+                    record.run();
                     end(goesOn);
                 }
-            });
+            };
+            Gateway<Numbered<C>, Numbered<R>> gateway = gateway(host, isRemote && !stale);
+            cluster.calls()
+                    .onEnd(
+                            action.command() != null
+                                    ? gateway.propose(request)
+                                    : gateway.query(request, consistency(action)),
+                            result -> {
+                                acknowledge(request, result);
+                                endOnce.accept(() -> recordResult(operation, result));
+                            },
+                            failure -> {
+                                if (action.command() != null) { ledger.onFailed(request.number(), failure); }
+                                endOnce.accept(() -> recordFailure(operation, isCertain(failure)));
+                            });
+            // The member may be paused or dead, so a client has a timeout of its own.
+            boolean impatient = random.nextInt(20) == 0;
+            cluster.after(
+                    impatient ? manners.timeout.dividedBy(20) : manners.patience(),
+                    () -> endOnce.accept(() -> recordFailure(operation, false)));
         }
 
-        private void send(Workload.Action<C, R, S> action, int host, int operation, boolean[] ended, boolean goesOn) {
-            Raft<C, R, StateMachine<C, R>> raft = cluster.raft(host);
-            if (raft == null) {
-                return;
-            }
-            CompletableFuture<R> future = answer(raft, action);
-            long asked = cluster.time().toNanos();
-            cluster.within(
-                    host,
-                    manners.latest(),
-                    () -> cluster.withinUnpaused(host, GRACE, () -> {
-                        if (!future.isDone() && raft == cluster.raft(host)) {
-                            cluster.violated(
-                                    Invariant.EVERY_REQUEST_ENDS,
-                                    "member " + host + " was asked " + action.input() + " for " + manners.timeout
-                                            + " and has not answered after "
-                                            + cluster.time().minusNanos(asked));
-                        }
-                    }));
-            var unused = future.whenComplete((output, failure) -> {
-                if (ended[0]) {
-                    return;
-                }
-                ended[0] = true;
-                if (failure == null && action.command() != null) {
-                    requireResult(operation, output);
-                }
-                take(operation, output, failure);
-                end(goesOn);
-            });
-        }
-
-        @SuppressWarnings("unchecked") // The workload made the machine.
-        private CompletableFuture<R> answer(Raft<C, R, StateMachine<C, R>> raft, Workload.Action<C, R, S> action) {
-            C command = action.command();
-            if (command != null) {
-                return raft.propose(command, manners.timeout);
-            }
-            Function<? super S, ? extends R> query = Objects.requireNonNull(action.query());
-            boolean byLease =
-                    manners.leases && action.consistency() == Consistency.LINEARIZABLE && random.nextBoolean();
-            return raft.read(
-                    byLease ? Consistency.LEASE : action.consistency(),
-                    machine -> query.apply((S) machine),
-                    manners.timeout);
-        }
-
-        @SuppressWarnings("NullAway") // The output is null only where the type allows it.
-        private void take(int operation, @Nullable R output, @Nullable Throwable failure) {
-            long now = cluster.time().toNanos();
-            if (failure == null) {
-                lastWasOk = true;
-                history.ok(operation, output, now);
-                return;
-            }
-            Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-            if (cause instanceof RaftException told && told.certainty() != RaftException.Certainty.UNKNOWN) {
-                history.failed(operation, now);
-            } else {
-                history.unknown(operation, now);
-            }
-        }
-
-        /** A command's result may be another request's, and of another kind, of which the language takes no notice here. */
-        private void requireResult(int operation, R output) {
-            try {
-                workload.results().encode(output);
-            } catch (ClassCastException e) {
-                cluster.violated(
-                        Invariant.LINEARIZABILITY,
-                        "operation " + operation + " of " + name + " ended with what is no result: " + e.getMessage());
-            } catch (RuntimeException e) {
-                // One of the right kind, which has no bytes: its client has it all the same.
-            }
+        @SuppressWarnings("NullAway") // The value is null only where the type allows it.
+        private void recordResult(int operation, Numbered<R> result) {
+            lastWasOk = true;
+            history.ok(operation, result.value(), cluster.time().toNanos());
         }
 
         private void end(boolean goesOn) {
@@ -270,10 +225,11 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
     private final class InSession {
         private final Client client;
         private final int operation;
-        private final C command;
+        private final Numbered<C> command;
         private int tries;
+        private boolean sent;
 
-        InSession(Client client, int operation, C command) {
+        InSession(Client client, int operation, Numbered<C> command) {
             this.client = client;
             this.operation = operation;
             this.command = command;
@@ -282,30 +238,17 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
         private void tryOn(int host) {
             tries++;
             int mine = tries;
-            // Now, and not when a member that is paused comes to it, by when its client may be at something else.
-            SessionId id = client.session;
-            long sequence = client.nextSequence;
-            cluster.within(host, () -> {
-                Raft<C, R, StateMachine<C, R>> raft = cluster.raft(host);
-                if (raft == null) {
-                    return;
-                }
-                if (id == null) {
-                    var unused = raft.openSession().whenComplete((opened, failure) -> {
-                        if (mine == tries && client.waiting) {
-                            if (opened != null) {
-                                client.session = opened.id();
-                                client.nextSequence = 1;
-                            }
-                            again();
-                        }
-                    });
-                } else {
-                    var unused = raft.session(id, sequence)
-                            .propose(command, manners.timeout)
-                            .whenComplete((output, failure) -> answered(mine, output, failure));
-                }
-            });
+            Gateway<Numbered<C>, Numbered<R>> gateway = gateway(host, client.isRemote);
+            var session = client.session;
+            if (session != null && mine == 1 && random.nextInt(10) == 0) {
+                gateway.closeSession(session.id());
+                client.session = null;
+                open(gateway, mine);
+            } else if (session == null) {
+                open(gateway, mine);
+            } else {
+                propose(gateway, session, mine);
+            }
             cluster.after(manners.patience(), () -> {
                 // Whoever was asked is paused or dead.
                 if (mine == tries && client.waiting) {
@@ -314,31 +257,59 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
             });
         }
 
-        @SuppressWarnings("NullAway") // The output is null only where the type allows it.
-        private void answered(int mine, @Nullable R output, @Nullable Throwable failure) {
-            if (mine != tries || !client.waiting) {
-                return;
-            }
-            Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-            boolean expired = cause instanceof RaftException told && told.kind() == RaftException.Kind.SESSION_EXPIRED;
-            if (failure != null && !expired) {
-                again();
-                return;
-            }
-            // Without a session nobody knows what came of the tries before.
-            boolean doubtful = expired && (mine > 1 || isUnknown(cause));
-            if (expired) {
-                client.session = null;
-            }
-            if (doubtful) {
-                history.unknown(operation, cluster.time().toNanos());
-            } else {
-                if (!expired) {
-                    client.requireResult(operation, output);
+        private void open(Gateway<Numbered<C>, Numbered<R>> gateway, int mine) {
+            cluster.calls()
+                    .onEnd(
+                            gateway.openSession(),
+                            ifLatest(mine, opened -> {
+                                client.session = opened;
+                                client.opener = gateway.proposer();
+                                client.nextSequence = 1;
+                                again();
+                            }),
+                            ifLatest(mine, failure -> again()));
+        }
+
+        private void propose(
+                Gateway<Numbered<C>, Numbered<R>> gateway, ClientSession<Numbered<C>, Numbered<R>> session, int mine) {
+            // Read now: a paused member makes the call later, when the client may be at another command.
+            long sequence = client.nextSequence;
+            boolean first = !sent;
+            boolean own = first && gateway.proposer().equals(client.opener);
+            sent = true;
+            ledger.onRetry(command.number());
+            cluster.calls()
+                    .onEnd(
+                            gateway.propose(
+                                    ClientSession.class,
+                                    () -> own && session.nextSequence() == sequence
+                                            ? session
+                                            : gateway.session(session.id(), sequence),
+                                    command),
+                            ifLatest(mine, result -> {
+                                acknowledge(command, result);
+                                client.recordResult(operation, result);
+                                end();
+                            }),
+                            ifLatest(mine, failure -> {
+                                ledger.onFailed(command.number(), failure);
+                                if (failure.kind() != RaftException.Kind.SESSION_EXPIRED) {
+                                    again();
+                                    return;
+                                }
+                                client.session = null;
+                                recordFailure(operation, first && isCertain(failure));
+                                end();
+                            }));
+        }
+
+        /** Ignores the outcome of a try that the client has given up. */
+        private <T> Consumer<T> ifLatest(int mine, Consumer<T> next) {
+            return outcome -> {
+                if (mine == tries) {
+                    next.accept(outcome);
                 }
-                client.take(operation, output, failure);
-            }
-            end();
+            };
         }
 
         private void again() {
@@ -366,7 +337,34 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
         }
     }
 
-    private static boolean isUnknown(@Nullable Throwable cause) {
-        return cause instanceof RaftException told && told.certainty() == RaftException.Certainty.UNKNOWN;
+    private Gateway<Numbered<C>, Numbered<R>> gateway(int host, boolean isRemote) {
+        return isRemote
+                ? new Gateway.Remote<>(cluster.calls(), remote, manners.timeout, random)
+                : new Gateway.Embedded<>(cluster, host, manners.timeout, random);
+    }
+
+    private Consistency consistency(Workload.Action<C, R, S> query) {
+        boolean byLease = manners.leases && query.consistency() == Consistency.LINEARIZABLE && random.nextBoolean();
+        return byLease ? Consistency.LEASE : query.consistency();
+    }
+
+    private void acknowledge(Numbered<C> request, @Nullable Numbered<R> result) {
+        if (result == null || result.number() != request.number()) {
+            cluster.violated(Invariant.CERTAINTY, "request " + request.number() + " got the result " + result);
+        } else if (request.value() != null) {
+            ledger.onAcknowledged(request.number());
+        }
+    }
+
+    private void recordFailure(int operation, boolean certain) {
+        if (certain) {
+            history.failed(operation, cluster.time().toNanos());
+        } else {
+            history.unknown(operation, cluster.time().toNanos());
+        }
+    }
+
+    private static boolean isCertain(RaftException failure) {
+        return failure.certainty() != RaftException.Certainty.UNKNOWN;
     }
 }

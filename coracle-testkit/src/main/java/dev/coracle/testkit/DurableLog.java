@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.zip.CRC32C;
@@ -53,6 +54,9 @@ final class DurableLog {
 
     /** By their index; of the last index whose entry is not there, no more than its term. */
     private long[] terms = new long[256];
+
+    /** The indexes of configuration changes. */
+    private final BitSet changes = new BitSet();
 
     private long baseIndex = -1;
     private long lastIndex = -1;
@@ -105,6 +109,14 @@ final class DurableLog {
     /** Tells whether an entry is there, or a snapshot in its place. */
     boolean holds(long index, long ofTerm) {
         return index <= baseIndex || term(index) == ofTerm;
+    }
+
+    /** How many configuration changes follow an index. */
+    int changesBehind(long index) {
+        long from = Math.max(index, baseIndex) + 1;
+        return from > lastIndex
+                ? 0
+                : changes.get((int) from, (int) lastIndex + 1).cardinality();
     }
 
     /** The segment in which the log ends; empty if there is none. */
@@ -230,6 +242,7 @@ final class DurableLog {
             terms = Arrays.copyOf(terms, (int) Math.max(index + 1, terms.length * 2L));
         }
         terms[(int) index] = entryTerm;
+        changes.set((int) index, fields[1] != 0);
         lastIndex = index;
         listener.onEntry(index, entryTerm, term(index - 1), checksum.getValue());
     }

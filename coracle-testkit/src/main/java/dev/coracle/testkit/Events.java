@@ -1,12 +1,14 @@
 package dev.coracle.testkit;
 
 import java.util.Arrays;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * What will happen, in the order of its time; what happens at one time, in the order in which it was planned.
  *
- * <p>The events are a binary heap, in arrays side by side: a world has a hundred thousand of them in each of its seconds.
+ * <p>The events are a binary heap, in arrays side by side. It moves the numbers of slots and not the actions in them, since
+ * each stored reference costs a barrier of the garbage collector.
  */
 final class Events {
     private static final int FIRST_CAPACITY = 256;
@@ -17,6 +19,10 @@ final class Events {
     private long[] times = new long[FIRST_CAPACITY];
     private long[] numbers = new long[FIRST_CAPACITY];
     private @Nullable Runnable[] actions = new Runnable[FIRST_CAPACITY];
+
+    /** Each slot of {@link #actions} once: those of the heap's events, and behind them the free ones. */
+    private int[] slots = IntStream.range(0, FIRST_CAPACITY).toArray();
+
     private int size;
     private long nowNanos;
     private long planned;
@@ -47,20 +53,24 @@ final class Events {
             times = Arrays.copyOf(times, 2 * size);
             numbers = Arrays.copyOf(numbers, 2 * size);
             actions = Arrays.copyOf(actions, 2 * size);
+            slots = IntStream.concat(Arrays.stream(slots), IntStream.range(size, 2 * size))
+                    .toArray();
         }
         long time = nowNanos + Math.max(0, delayNanos);
         int place = size++;
+        int slot = slots[place];
+        actions[slot] = action;
         // No event that is there was planned later: at the same time it comes first.
         while (place > 0 && times[(place - 1) / 2] > time) {
             move((place - 1) / 2, place);
             place = (place - 1) / 2;
         }
-        put(place, time, planned++, action);
+        put(place, time, planned++, slot);
     }
 
     /** Lets the next thing happen if it is due up to a time; returns false, and the time is that, if nothing is. */
     boolean next(long untilNanos) {
-        Runnable action = actions[0];
+        Runnable action = actions[slots[0]];
         if (action == null || times[0] > untilNanos) {
             nowNanos = Math.max(nowNanos, untilNanos);
             return false;
@@ -85,7 +95,8 @@ final class Events {
         int last = --size;
         long time = times[last];
         long number = numbers[last];
-        Runnable action = actions[last];
+        int slot = slots[last];
+        int freed = slots[0];
         int place = 0;
         int child = 1;
         while (child < last) {
@@ -99,8 +110,9 @@ final class Events {
             place = child;
             child = 2 * place + 1;
         }
-        put(place, time, number, action);
-        actions[last] = null;
+        put(place, time, number, slot);
+        slots[last] = freed;
+        actions[freed] = null;
     }
 
     private boolean isBefore(int place, long time, long number) {
@@ -108,12 +120,12 @@ final class Events {
     }
 
     private void move(int from, int to) {
-        put(to, times[from], numbers[from], actions[from]);
+        put(to, times[from], numbers[from], slots[from]);
     }
 
-    private void put(int place, long time, long number, @Nullable Runnable action) {
+    private void put(int place, long time, long number, int slot) {
         times[place] = time;
         numbers[place] = number;
-        actions[place] = action;
+        slots[place] = slot;
     }
 }

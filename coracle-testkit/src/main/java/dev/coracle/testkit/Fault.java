@@ -103,5 +103,21 @@ public enum Fault {
     /** A member takes a snapshot. */
     SNAPSHOT,
     /** A host joins while a member writes a snapshot, slowly. */
-    JOIN_AMID_SNAPSHOT
+    JOIN_AMID_SNAPSHOT,
+    /** Queries, checks, codecs and listeners of one member throw exceptions and errors, for a while. */
+    APPLICATION_THROWS,
+    /** The state machine of one member does not return, for a while. */
+    HANGING_MACHINE,
+    /** A member moves, and another cluster of the same name takes its address. */
+    SECOND_CLUSTER,
+    /** The first member loses its disk, and a supervisor starts it as a founder again and again. */
+    EMPTY_FOUNDER,
+    /** An operator promotes a learner that cannot store entries. */
+    WRONG_PROMOTION,
+    /** One voter cannot store entries, and an operator removes or demotes another one. */
+    WRONG_REMOVAL,
+    /** A member misses changes of the members, and loses its power in the append by which it catches up. */
+    TORN_APPEND,
+    /** A member is told to campaign. */
+    CAMPAIGN
 }

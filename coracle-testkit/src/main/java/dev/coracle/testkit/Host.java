@@ -23,6 +23,11 @@ final class Host {
     private long slowDiskNanos;
 
     private long diskHangsUntilNanos;
+    private long machineHangsUntilNanos;
+    private boolean applicationThrows;
+
+    /** Whether the next power cut keeps a prefix of the unsynced writes, and not a random choice of them. */
+    private boolean tears;
 
     /** How long a turn of some agents takes at most. */
     private long slowMachineNanos;
@@ -91,7 +96,13 @@ final class Host {
     /** The process ends, and what was not synced is lost as chance wants it. */
     void crash() {
         endProcess();
-        disk.crash(bound -> random.nextInt(bound));
+        if (tears) {
+            int kept = random.nextInt(disk.unsynced() + 1);
+            disk.crashKeeping(change -> change < kept);
+        } else {
+            disk.crash(bound -> random.nextInt(bound));
+        }
+        tears = false;
     }
 
     /** The process ends; the machine goes on. */
@@ -114,6 +125,17 @@ final class Host {
         disk.setFault((kind, path) -> {
             if (left[0]-- <= 0) {
                 powerIsOff = true;
+                throw new SimDisk.PowerOffException();
+            }
+        });
+    }
+
+    /** Cuts the power in the next append to the log, of which only the beginning reaches the disk. */
+    void tearNextAppend() {
+        disk.setFault((kind, path) -> {
+            if (powerIsOff || (kind == SimDisk.Operation.SYNC && path.startsWith(SimulatedCluster.LOG))) {
+                powerIsOff = true;
+                tears = true;
                 throw new SimDisk.PowerOffException();
             }
         });
@@ -152,17 +174,39 @@ final class Host {
         return agent.equals("storage") ? diskDelayNanos() : most == 0 ? 0 : random.nextLong(most);
     }
 
-    /** Lets the disk hang. */
+    /** Tells whether an agent is stuck, and gets no turn. */
+    boolean holds(String agent) {
+        long now = events.nowNanos();
+        return (now < diskHangsUntilNanos && agent.equals("storage"))
+                || (now < machineHangsUntilNanos && agent.equals("apply"));
+    }
+
+    boolean applicationThrows() {
+        return applicationThrows;
+    }
+
+    void setApplicationThrows(boolean value) {
+        applicationThrows = value;
+    }
+
+    /** Lets the state machine hang for so long from now on. */
+    void hangMachine(long nanos) {
+        machineHangsUntilNanos = events.nowNanos() + nanos;
+    }
+
+    /** Lets the disk hang for so long from now on. */
     void hangDisk(long nanos) {
         diskHangsUntilNanos = events.nowNanos() + nanos;
     }
 
-    /** Ends all that was done to the disk and the clock. */
+    /** Ends all that was done to the disk, the application and the clock. */
     void recover() {
         slowDiskNanos = 0;
         slowMachineNanos = 0;
         slowSnapshotNanos = 0;
-        diskHangsUntilNanos = events.nowNanos();
+        hangDisk(0);
+        hangMachine(0);
+        applicationThrows = false;
         clock.setDrift(0);
         disk.clearFault();
         disk.setCapacity(Long.MAX_VALUE);
@@ -174,7 +218,7 @@ final class Host {
         if (slowDiskNanos > 0 && random.nextInt(20) == 0) {
             delay += random.nextLong(slowDiskNanos);
         }
-        return Math.max(delay, diskHangsUntilNanos - events.nowNanos());
+        return delay;
     }
 
     /** Lets the clock run faster or slower, by so many parts in a million. */

@@ -41,5 +41,17 @@ public enum Invariant {
     /** What clients saw is linearizable, and of a stale read what it promises. */
     LINEARIZABILITY,
     /** The simulation itself went wrong. */
-    SIMULATION
+    SIMULATION,
+    /** An acknowledged command is applied exactly once, and one that is reported as certainly not done never is. */
+    CERTAINTY,
+    /** A backup, and a snapshot that was asked for, hold every command that was acknowledged before the call. */
+    BACKUP_COMPLETE,
+    /** After a restart, at most one configuration change in a member's log lies behind its commit index. */
+    ONE_PENDING_CHANGE,
+    /** Voters change only if each promoted member and a majority of the new voters have stored what was committed before. */
+    NEW_VOTERS_STORE,
+    /** No request is served by another cluster, and an emptied founder stays stopped once its first cluster has called. */
+    CLUSTERS_APART,
+    /** While a majority is healthy and connected, a write succeeds within 30 election timeouts, whatever the rest suffers. */
+    MAJORITY_SERVES
 }

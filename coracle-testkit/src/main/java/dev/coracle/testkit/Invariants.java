@@ -2,6 +2,7 @@ package dev.coracle.testkit;
 
 import dev.coracle.node.NodeView;
 import dev.coracle.raft.ConfState;
+import dev.coracle.raft.EntryId;
 import dev.coracle.raft.Message;
 import dev.coracle.sim.Promises;
 import dev.coracle.sim.SimDisk;
@@ -36,7 +37,7 @@ final class Invariants {
     private final Failures failures;
     private final Promises promises = new Promises();
     private final Map<Long, DurableLog> disks = new TreeMap<>();
-    private final Map<Long, Long> entries = new HashMap<>();
+    private final Map<EntryId, Long> entries = new HashMap<>();
     private final Map<Long, Long> leaders = new HashMap<>();
     private final Map<Long, Long> incarnations = new HashMap<>();
     private final Map<String, Long> snapshots = new HashMap<>();
@@ -48,6 +49,7 @@ final class Invariants {
     private final Set<Long> copied = new HashSet<>();
 
     private long committedUpTo;
+    private ConfState committedBy = ConfState.EMPTY;
 
     /** By index; 0 where it is not known. */
     private long[] committedTerms = new long[256];
@@ -115,6 +117,12 @@ final class Invariants {
         });
         now.refresh();
         disks.put(id, now);
+        if (now.changesBehind(view.commit()) > 1) {
+            failures.fail(
+                    Invariant.ONE_PENDING_CHANGE,
+                    "node " + id + " starts with " + now.changesBehind(view.commit())
+                            + " configuration changes behind its commit index " + view.commit());
+        }
         if (copied.contains(id)) {
             return;
         }
@@ -168,7 +176,7 @@ final class Invariants {
     }
 
     private void checkEntry(long id, long index, long term, long hash) {
-        Long before = entries.putIfAbsent(term << 32 | index, hash);
+        Long before = entries.putIfAbsent(new EntryId(term, index), hash);
         if (before != null && before != hash) {
             failures.fail(
                     Invariant.LOG_MATCHING,
@@ -256,6 +264,22 @@ final class Invariants {
         return disk;
     }
 
+    /** The configuration of the leader that committed last. */
+    ConfState committedBy() {
+        return committedBy;
+    }
+
+    /** Tells whether a member's log durably reaches an index. */
+    boolean hasStored(long id, long index) {
+        DurableLog disk = refreshed(id);
+        return disk != null && disk.lastIndex() >= index;
+    }
+
+    /** False if another member is known to have led in a term. */
+    boolean mayHaveLed(long id, long term) {
+        return leaders.getOrDefault(term, id) == id;
+    }
+
     /** A member leads; returns whether nobody was known to lead in that term. */
     boolean onLeader(long id, long term) {
         Long first = leaders.putIfAbsent(term, id);
@@ -327,5 +351,6 @@ final class Invariants {
             committedTerms[(int) each] = holder.term(each);
         }
         committedUpTo = index;
+        committedBy = configuration;
     }
 }

@@ -1,6 +1,8 @@
 package dev.coracle.testkit;
 
+import dev.coracle.ClusterClient;
 import dev.coracle.Member;
+import dev.coracle.MemberChanges;
 import dev.coracle.Raft;
 import dev.coracle.codec.raftify.ChangeConfigArgs;
 import dev.coracle.codec.raftify.ChangeConfigResponse;
@@ -10,6 +12,7 @@ import dev.coracle.node.Reply;
 import dev.coracle.raft.ConfChangeSingle;
 import dev.coracle.raft.ConfChangeType;
 import dev.coracle.transport.grpc.RaftServiceHandler;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -23,19 +26,55 @@ final class MemberFaults {
 
     private final SimulatedCluster<?, ?> cluster;
     private final Operator operator;
+    private final RemoteClient<ClusterClient> console;
 
-    MemberFaults(SimulatedCluster<?, ?> cluster, Operator operator) {
+    MemberFaults(SimulatedCluster<?, ?> cluster, Operator operator, RemoteClient<ClusterClient> console) {
+        this.console = console;
         this.cluster = cluster;
         this.operator = operator;
     }
 
     /** Hands leadership to somebody. */
     boolean transfer(int host, SplittableRandom chance) {
-        return cluster.onMember(host, raft -> {
-            List<Member> members = raft.members();
-            return raft.transferLeadership(
-                    members.get(chance.nextInt(members.size())).id());
-        });
+        Raft<?, ?, ?> asked = cluster.member(host);
+        List<Member> members = asked == null ? List.of() : asked.members();
+        if (members.isEmpty()) {
+            return false;
+        }
+        long id = members.get(chance.nextInt(members.size())).id();
+        var unused = ask(
+                host,
+                chance,
+                "transferLeadership/1",
+                raft -> raft.transferLeadership(id),
+                client -> client.transferLeadership(id));
+        return true;
+    }
+
+    /** Makes a call at the member on a host, or the same call by a {@link ClusterClient}. */
+    private CompletableFuture<?> ask(
+            int host,
+            SplittableRandom chance,
+            String call,
+            Function<Raft<?, ?, ?>, CompletableFuture<?>> byMember,
+            Function<ClusterClient, CompletableFuture<?>> byClient) {
+        Raft<?, ?, ?> raft = cluster.member(host);
+        Duration timeout = SimulatedCluster.REQUEST_TIMEOUT;
+        if (raft != null && chance.nextInt(3) > 0) {
+            return cluster.calls().make(cluster.process(host), "Raft." + call, timeout, () -> byMember.apply(raft));
+        }
+        ClusterClient client = console.get();
+        return console.track(cluster.calls()
+                .make(console.process(), "ClusterClient." + call, timeout, () -> byClient.apply(client)));
+    }
+
+    /** Tells a member to campaign. */
+    boolean campaign(int host) {
+        Raft<?, ?, ?> raft = cluster.member(host);
+        if (raft != null) {
+            cluster.calls().run(cluster.process(host), "Raft.campaign/0", raft::campaign);
+        }
+        return raft != null;
     }
 
     /** Tells a member to forget its leader. */
@@ -51,17 +90,13 @@ final class MemberFaults {
 
     /** Lets a member leave. */
     boolean leave(int host) {
-        return operator.mayAskForFewerVoters() && reduce(host, Raft::leave);
-    }
-
-    /** Asks a member for something by which a voter becomes none. */
-    private boolean reduce(int host, Function<Raft<?, ?, ?>, CompletableFuture<?>> request) {
-        CompletableFuture<Boolean> done = new CompletableFuture<>();
-        boolean asked = cluster.onMember(host, raft -> request.apply(raft).thenRun(() -> done.complete(true)));
-        if (asked) {
-            operator.reduces(done);
+        Raft<?, ?, ?> raft = cluster.member(host);
+        if (raft == null || !operator.mayAskForFewerVoters()) {
+            return false;
         }
-        return asked;
+        operator.reduces(cluster.calls()
+                .make(cluster.process(host), "Raft.leave/0", SimulatedCluster.REQUEST_TIMEOUT, raft::leave));
+        return true;
     }
 
     /** Lets somebody ask for the removal of the member on a host. */
@@ -71,7 +106,39 @@ final class MemberFaults {
             return false;
         }
         long id = target.id();
-        return reduce(chance.nextInt(cluster.hosts()), raft -> raft.remove(id));
+        operator.reduces(
+                chance.nextInt(3) == 0
+                        ? change(MemberChanges.none().remove(id), chance)
+                        : ask(
+                                chance.nextInt(cluster.hosts()),
+                                chance,
+                                "remove/1",
+                                raft -> raft.remove(id),
+                                client -> client.remove(id)));
+        return true;
+    }
+
+    /** Asks for the demotion of the member on a host, whatever state the others are in. */
+    boolean demote(int host, SplittableRandom chance) {
+        boolean asks = cluster.id(host) != 0 && operator.mayAskForFewerVoters();
+        if (asks) {
+            operator.reduces(change(MemberChanges.none().demote(cluster.id(host)), chance));
+        }
+        return asks;
+    }
+
+    /** Asks for the promotion of the member on a host, whatever state it is in. */
+    void promote(int host, SplittableRandom chance) {
+        var unused = change(MemberChanges.none().promote(cluster.id(host)), chance);
+    }
+
+    private CompletableFuture<?> change(MemberChanges changes, SplittableRandom chance) {
+        return ask(
+                chance.nextInt(cluster.hosts()),
+                chance,
+                "change/1",
+                raft -> raft.change(changes),
+                client -> client.change(changes));
     }
 
     /** Asks for voters to become learners: at once, so that two make the configuration joint. */
@@ -86,13 +153,17 @@ final class MemberFaults {
 
     /** Makes a learner a voter. */
     boolean promote() {
-        for (Member member : operator.members()) {
-            int host = operator.hostOf(member.address());
-            if (member.role() == Member.Role.LEARNER && host >= 0) {
-                return change(List.of(host), ConfChangeType.ADD_NODE, new CompletableFuture<>());
-            }
-        }
-        return false;
+        int host = learner();
+        return host >= 0 && change(List.of(host), ConfChangeType.ADD_NODE, new CompletableFuture<>());
+    }
+
+    /** The host of a learner; -1 if there is none. */
+    int learner() {
+        return operator.members().stream()
+                .filter(member -> member.role() == Member.Role.LEARNER)
+                .mapToInt(member -> cluster.hostOf(member.id()))
+                .max()
+                .orElse(-1);
     }
 
     /** Asks the leader for the same change of members on some hosts. */

@@ -24,6 +24,12 @@ final class Nemesis {
     private static final int MOST_CHALLENGES = 12;
     private static final int MOST_MOVES = 2;
 
+    /** The length of a fault that lasts until it is mended. */
+    private static final Duration UNTIL_MENDED = Duration.ofDays(1);
+
+    /** One of so many faults is followed by a trial of the {@link Availability}. */
+    private static final int FAULTS_A_TRIAL = 10;
+
     private final SimulatedCluster<?, ?> cluster;
     private final SplittableRandom random;
     private final SplittableRandom healing;
@@ -33,6 +39,9 @@ final class Nemesis {
     private final NetworkFaults network;
     private final DiskFaults disks;
     private final MemberFaults members;
+    private final OtherClusters otherClusters;
+    private final FaultTimer timer;
+    private final Availability availability;
 
     /** Whether clocks may do more than what leases allow. */
     private final boolean clocksJump;
@@ -68,6 +77,9 @@ final class Nemesis {
             Set<Fault> allowed,
             Plan plan,
             Crowd crowd,
+            Availability.Writer writer,
+            MemberFaults members,
+            OtherClusters otherClusters,
             boolean clocksJump) {
         this.clocksJump = clocksJump;
         this.cluster = cluster;
@@ -76,9 +88,12 @@ final class Nemesis {
         this.plan = plan;
         this.crowd = crowd;
         this.operator = operator;
-        this.network = new NetworkFaults(cluster, () -> calm);
+        this.otherClusters = otherClusters;
+        this.timer = new FaultTimer(cluster);
+        this.availability = new Availability(cluster, operator, timer, writer);
+        this.network = new NetworkFaults(cluster, timer, () -> calm);
         this.disks = new DiskFaults(cluster, operator);
-        this.members = new MemberFaults(cluster, operator);
+        this.members = members;
         List<Fault> chosen = new ArrayList<>();
         for (Fault fault : allowed) {
             // Each seed has its own mixture, so that also few faults meet each other often.
@@ -102,9 +117,9 @@ final class Nemesis {
 
     void begin() {
         if (!faults.isEmpty()) {
-            cluster.after(pause(random), this::disturb);
+            timer.after(pause(random), this::disturb);
         }
-        cluster.after(pause(healing), this::bringBack);
+        timer.after(pause(healing), this::bringBack);
     }
 
     private Duration pause(SplittableRandom random) {
@@ -133,15 +148,23 @@ final class Nemesis {
             struck.set(number);
             cluster.note("fault " + number + ": " + fault + ", host " + host);
             done.merge(fault, 1, Integer::sum);
+            if (!timer.isHeld() && chance.nextInt(FAULTS_A_TRIAL) == 0) {
+                availability.check(host, chance);
+            }
         }
-        cluster.after(pause(random), this::disturb);
+        timer.after(pause(random), this::disturb);
     }
 
     private void bringBack() {
         if (!calm) {
             operator.bringBack(healing);
-            cluster.after(pause(healing), this::bringBack);
+            timer.after(pause(healing), this::bringBack);
         }
+    }
+
+    /** Tells whether a trial of the availability is under way, which nobody may help by ending the faults. */
+    boolean isInTrial() {
+        return timer.isHeld();
     }
 
     /** Ends all faults. */
@@ -157,7 +180,7 @@ final class Nemesis {
 
     /** Undoes something after a while. */
     private void mendLater(Runnable mending) {
-        cluster.after(Duration.ofNanos(chance.nextLong(6 * TIMEOUT_NANOS)), mending);
+        timer.after(Duration.ofNanos(chance.nextLong(6 * TIMEOUT_NANOS)), mending);
     }
 
     private boolean strike(Fault fault, int host) {
@@ -178,7 +201,7 @@ final class Nemesis {
             case ROLLING_RESTART -> {
                 for (int i = 0; i < cluster.hosts(); i++) {
                     int each = i;
-                    cluster.after(Duration.ofNanos(5 * TIMEOUT_NANOS * i), () -> {
+                    timer.after(Duration.ofNanos(5 * TIMEOUT_NANOS * i), () -> {
                         if (!calm && cluster.isUp(each)) {
                             cluster.close(each);
                         }
@@ -188,7 +211,8 @@ final class Nemesis {
             }
             case PAUSE ->
                 ifUp(host, () -> {
-                    cluster.pause(host, Duration.ofNanos(chance.nextLong(5 * TIMEOUT_NANOS)));
+                    cluster.pause(host, UNTIL_MENDED);
+                    mendLater(() -> cluster.pause(host, Duration.ofNanos(1)));
                     challengeRarely(host, chance);
                 });
             case ISOLATE -> {
@@ -275,7 +299,8 @@ final class Nemesis {
                 yield true;
             }
             case HANGING_DISK -> {
-                machine.hangDisk(chance.nextLong(6 * TIMEOUT_NANOS));
+                machine.hangDisk(UNTIL_MENDED.toNanos());
+                mendLater(() -> machine.hangDisk(0));
                 yield true;
             }
             case FULL_DISK -> {
@@ -327,7 +352,7 @@ final class Nemesis {
                 boolean joins = members.join(1);
                 if (joins) {
                     int joiner = cluster.hosts() - 1;
-                    cluster.after(
+                    timer.after(
                             Duration.ofNanos(chance.nextLong(TIMEOUT_NANOS)),
                             () -> ifUp(joiner, () -> cluster.kill(joiner)));
                 }
@@ -358,16 +383,91 @@ final class Nemesis {
                 RaftNode node = cluster.node(host);
                 yield node != null
                         && cluster.onMember(
-                                host, raft -> raft.stepDown(node.view().term()));
+                                host,
+                                "Raft.stepDown/1",
+                                raft -> raft.stepDown(node.view().term()));
             }
             case FORGET_LEADER -> members.forgetLeader(host);
-            case SNAPSHOT -> cluster.onMember(host, Raft::snapshot);
+            case SNAPSHOT -> cluster.onMember(host, "Raft.snapshot/0", Raft::snapshot);
             case JOIN_AMID_SNAPSHOT -> {
                 machine.setSlowSnapshots(10 * TIMEOUT_NANOS);
                 mendLater(() -> machine.setSlowSnapshots(0));
-                yield cluster.onMember(host, Raft::snapshot) && members.join(1);
+                yield cluster.onMember(host, "Raft.snapshot/0", Raft::snapshot) && members.join(1);
             }
+            case APPLICATION_THROWS -> {
+                machine.setApplicationThrows(true);
+                timer.after(
+                        Duration.ofNanos(chance.nextLong(20 * TIMEOUT_NANOS)),
+                        () -> machine.setApplicationThrows(false));
+                yield true;
+            }
+            case HANGING_MACHINE -> {
+                machine.hangMachine(UNTIL_MENDED.toNanos());
+                mendLater(() -> machine.hangMachine(0));
+                yield true;
+            }
+            case SECOND_CLUSTER ->
+                done.getOrDefault(fault, 0) < MOST_MOVES
+                        && otherClusters.mayStart()
+                        && ifUp(host, () -> giveAddressAway(host, OtherClusters.STRANGER));
+            case EMPTY_FOUNDER -> {
+                boolean lost = cluster.id(0) == 1 && otherClusters.mayStart() && disks.lose(0);
+                if (lost) {
+                    giveAddressAway(0, 1);
+                    operator.comesBackInPlace(0, chance.nextBoolean());
+                }
+                yield lost;
+            }
+            case WRONG_PROMOTION -> {
+                int learner = members.learner();
+                yield learner >= 0 && changeBeside(learner, () -> members.promote(learner, chance));
+            }
+            case WRONG_REMOVAL -> {
+                int other = anyHost();
+                yield other != host
+                        && operator.mayAskForFewerVoters()
+                        && changeBeside(
+                                host,
+                                chance.nextBoolean()
+                                        ? () -> members.remove(other, chance)
+                                        : () -> members.demote(other, chance));
+            }
+            case TORN_APPEND -> ifUp(host, () -> tearAppend(host, chance));
+            case CAMPAIGN -> members.campaign(host);
         };
+    }
+
+    /** Moves a host, and starts the founder of another cluster at its old address. */
+    private void giveAddressAway(int host, long founder) {
+        String address = cluster.address(host);
+        move(host);
+        otherClusters.start(founder, address);
+    }
+
+    /** Keeps a host from storing entries, and asks for a change of members meanwhile. */
+    private boolean changeBeside(int host, Runnable change) {
+        List<Fault> causes = List.of(Fault.POWER, Fault.HANGING_DISK, Fault.ISOLATE);
+        boolean broken = strike(causes.get(chance.nextInt(causes.size())), host);
+        if (broken) {
+            availability.checkChange(host, chance, change);
+        }
+        return broken;
+    }
+
+    /** Lets a host miss a join or a removal, each of which takes several changes, and some commands. */
+    private void tearAppend(int host, SplittableRandom chance) {
+        network.deafen(host);
+        if (chance.nextBoolean() || !members.join(1)) {
+            members.remove(anyHost(), chance);
+        }
+        Duration half = Duration.ofNanos(chance.nextLong(2 * TIMEOUT_NANOS));
+        timer.after(half, () -> askLeader(8, chance));
+        timer.after(half.multipliedBy(2), () -> {
+            if (!calm) {
+                cluster.host(host).tearNextAppend();
+                cluster.mend();
+            }
+        });
     }
 
     private void move(int host) {
@@ -386,9 +486,9 @@ final class Nemesis {
     /** Some time within so long something is asked of the leader, and soon after of one that may not lead any more. */
     private void challenge(int old, long nanos, SplittableRandom chance) {
         SplittableRandom mine = chance.split();
-        cluster.after(Duration.ofNanos(mine.nextLong(nanos)), () -> {
+        timer.after(Duration.ofNanos(mine.nextLong(nanos)), () -> {
             askLeader(1 + mine.nextInt(3), mine);
-            cluster.after(Duration.ofNanos(mine.nextLong(TIMEOUT_NANOS / 5)), () -> {
+            timer.after(Duration.ofNanos(mine.nextLong(TIMEOUT_NANOS / 5)), () -> {
                 if (!calm) {
                     crowd.ask(old, 1, mine);
                     crowd.readAll(old);
@@ -419,21 +519,21 @@ final class Nemesis {
     private void crashLoop(int host, int times, SplittableRandom chance) {
         cluster.kill(host);
         operator.start(host);
-        cluster.after(Duration.ofNanos(chance.nextLong(TIMEOUT_NANOS)), () -> {
+        timer.after(Duration.ofNanos(chance.nextLong(TIMEOUT_NANOS)), () -> {
             if (calm || cluster.member(host) == null) {
                 return;
             }
             if (times > 1) {
                 crowd.readAll(host);
-                cluster.after(
+                timer.after(
                         Duration.ofNanos(chance.nextLong(TIMEOUT_NANOS / 5)),
                         () -> ifUp(host, () -> crashLoop(host, times - 1, chance)));
                 return;
             }
             cluster.isolate(host);
-            cluster.after(Duration.ofNanos(chance.nextLong(2 * TIMEOUT_NANOS)), cluster::mend);
+            timer.after(Duration.ofNanos(chance.nextLong(2 * TIMEOUT_NANOS)), cluster::mend);
             askLeader(3, chance);
-            cluster.after(Duration.ofNanos(TIMEOUT_NANOS / 20), () -> {
+            timer.after(Duration.ofNanos(TIMEOUT_NANOS / 20), () -> {
                 if (!calm) {
                     cluster.network().replay(cluster.address(host), TIMEOUT_NANOS / 4);
                     crowd.readAll(host);
@@ -450,27 +550,27 @@ final class Nemesis {
         network.deafen(leader);
         crowd.ask(leader, 5, chance);
         Duration third = Duration.ofNanos(TIMEOUT_NANOS + chance.nextLong(TIMEOUT_NANOS));
-        cluster.after(third.multipliedBy(2), () -> askLeader(30, chance));
-        cluster.after(third.multipliedBy(3), () -> {
+        timer.after(third.multipliedBy(2), () -> askLeader(30, chance));
+        timer.after(third.multipliedBy(3), () -> {
             int other = cluster.leader();
             if (!calm && other >= 0) {
-                cluster.onMember(other, Raft::snapshot);
+                cluster.onMember(other, "Raft.snapshot/0", Raft::snapshot);
             }
-            cluster.after(third.dividedBy(10), cluster::mend);
+            timer.after(third.dividedBy(10), cluster::mend);
         });
     }
 
     /** Lets a leader that has just been read from, and may have a lease, hand leadership over and hear nothing of it. */
     private void transferUnheard(int leader, SplittableRandom chance) {
         crowd.readAll(leader);
-        cluster.after(Duration.ofNanos(chance.nextLong(TIMEOUT_NANOS / 10)), () -> {
+        timer.after(Duration.ofNanos(chance.nextLong(TIMEOUT_NANOS / 10)), () -> {
             if (!calm && members.transfer(leader, chance)) {
                 cluster.setAtHandover(() -> {
-                    if (calm) {
+                    if (calm || timer.isHeld()) {
                         return;
                     }
                     network.deafen(leader);
-                    cluster.after(Duration.ofNanos(chance.nextLong(2 * TIMEOUT_NANOS)), cluster::mend);
+                    timer.after(Duration.ofNanos(chance.nextLong(2 * TIMEOUT_NANOS)), cluster::mend);
                     challenge(leader, TIMEOUT_NANOS / 5, chance);
                 });
             }
@@ -485,6 +585,6 @@ final class Nemesis {
         for (int other = 0; other < cluster.hosts(); other++) {
             network.reset(host, other);
         }
-        cluster.after(Duration.ofNanos(chance.nextLong(TIMEOUT_NANOS / 10)), () -> resets(host, times - 1, chance));
+        timer.after(Duration.ofNanos(chance.nextLong(TIMEOUT_NANOS / 10)), () -> resets(host, times - 1, chance));
     }
 }

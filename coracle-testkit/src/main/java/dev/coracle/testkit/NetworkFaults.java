@@ -8,10 +8,12 @@ import java.util.function.BooleanSupplier;
 final class NetworkFaults {
     private final SimulatedCluster<?, ?> cluster;
     private final SimulatedNetwork network;
+    private final FaultTimer timer;
     private final BooleanSupplier calm;
 
     /** @param calm whether it is over, so that nothing may break any more that was to break later */
-    NetworkFaults(SimulatedCluster<?, ?> cluster, BooleanSupplier calm) {
+    NetworkFaults(SimulatedCluster<?, ?> cluster, FaultTimer timer, BooleanSupplier calm) {
+        this.timer = timer;
         this.cluster = cluster;
         this.network = cluster.network();
         this.calm = calm;
@@ -59,10 +61,10 @@ final class NetworkFaults {
             return;
         }
         cutBoth(from, to);
-        cluster.after(Duration.ofNanos(chance.nextLong(Nemesis.TIMEOUT_NANOS)), () -> {
+        timer.after(Duration.ofNanos(chance.nextLong(Nemesis.TIMEOUT_NANOS)), () -> {
             mend(from, to);
             mend(to, from);
-            cluster.after(
+            timer.after(
                     Duration.ofNanos(chance.nextLong(Nemesis.TIMEOUT_NANOS)), () -> flap(from, to, times - 1, chance));
         });
     }

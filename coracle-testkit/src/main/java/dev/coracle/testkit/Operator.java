@@ -62,7 +62,9 @@ final class Operator {
         return raft == null ? List.of() : raft.members();
     }
 
-    private @Nullable NodeView leader() {
+    /** The leader's view of itself; null if nobody leads. */
+    @Nullable
+    NodeView leader() {
         int leader = cluster.leader();
         RaftNode node = leader < 0 ? null : cluster.node(leader);
         return node == null ? null : node.view();
@@ -107,6 +109,11 @@ final class Operator {
             }
         }
         return true;
+    }
+
+    /** Tells whether a host still has all that its member stored. */
+    boolean hasSoundDisk(int host) {
+        return places.get(host).lostId == 0 && places.get(host).rottenId == 0;
     }
 
     // ---- what may be taken
@@ -163,6 +170,8 @@ final class Operator {
     /** The disk of the member with an id was lost. */
     void lost(int host, long id) {
         places.get(host).lostId = id;
+        // A founder that was listed alone would begin a second cluster, which is a fault of its own.
+        places.get(host).joins |= firstHosts == 1;
     }
 
     /** A member that lost its disk joins at once, and may say whose place it takes. */
@@ -191,7 +200,7 @@ final class Operator {
         }
         if (place.rottenId != 0 && cluster.startFailure(host) instanceof StorageException) {
             // It says what to do: remove it, and let it join again with an empty directory.
-            place.lostId = place.rottenId;
+            lost(host, place.rottenId);
             place.rottenId = 0;
             cluster.host(host).replaceDisk();
             cluster.setDamaged(host, false);
@@ -238,7 +247,7 @@ final class Operator {
     void leaveJoint() {
         int leader = cluster.leader();
         if (leader >= 0) {
-            cluster.onMember(leader, Raft::leaveJoint);
+            cluster.onMember(leader, "Raft.leaveJoint/0", Raft::leaveJoint);
         }
     }
 
@@ -255,7 +264,7 @@ final class Operator {
                 place.replaces = false;
                 place.joins = true;
             } else {
-                cluster.onMember(cluster.leader(), raft -> raft.remove(id));
+                cluster.onMember(cluster.leader(), "Raft.remove/1", raft -> raft.remove(id));
             }
         }
     }

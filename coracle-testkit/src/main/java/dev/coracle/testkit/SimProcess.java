@@ -49,7 +49,11 @@ final class SimProcess {
     /** What became due during the pause, in that order. */
     private final ArrayDeque<Runnable> postponed = new ArrayDeque<>();
 
+    /** What has arrived during the pause, in that order. */
+    private final ArrayDeque<Runnable> unread = new ArrayDeque<>();
+
     private long deafUntilNanos;
+    private boolean applying;
 
     SimProcess(
             Host host,
@@ -95,6 +99,11 @@ final class SimProcess {
         return ended;
     }
 
+    /** Tells whether the code that runs now belongs to the thread that applies commands. */
+    boolean isApplying() {
+        return applying;
+    }
+
     /** Runs something that may wait. */
     void start(Runnable code) {
         after(0, () -> coroutines.add(new Coroutine(code)));
@@ -105,6 +114,7 @@ final class SimProcess {
         pausedUntilNanos = events.nowNanos() + nanos;
         events.after(nanos, this::resume);
         deafUntilNanos = pausedUntilNanos + (nanos == 0 ? 0 : random.nextLong(SOCKETS_NANOS));
+        events.after(deafUntilNanos - events.nowNanos(), this::readSockets);
     }
 
     /** Ends everything at once, as a signal or a power cut does. */
@@ -140,11 +150,13 @@ final class SimProcess {
     }
 
     private void hear(Runnable action) {
-        long deaf = deafUntilNanos - events.nowNanos();
-        if (deaf > 0) {
-            events.after(deaf, () -> hear(action));
-        } else {
-            run(action);
+        unread.add(action);
+        readSockets();
+    }
+
+    private void readSockets() {
+        while (!unread.isEmpty() && deafUntilNanos <= events.nowNanos()) {
+            run(unread.remove());
         }
     }
 
@@ -220,13 +232,20 @@ final class SimProcess {
             if (stopped) {
                 return;
             }
+            if (host.holds(agent.name())) {
+                plan(SimulatedCluster.TICK.toNanos());
+                return;
+            }
             int done;
+            applying = agent.name().equals("apply");
             try {
                 done = agent.doWork(clock.nanoTime());
             } catch (RuntimeException | Error e) {
                 stopped = true;
                 onError.accept(e);
                 return;
+            } finally {
+                applying = false;
             }
             plan(done > 0 ? handOff() : Math.min(restNanos, agent.restNanos(clock.nanoTime())));
         }

@@ -27,15 +27,18 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -60,6 +63,9 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
     private static final long LAST_ANSWERS_NANOS = 1_000_000;
 
     private static final Duration UNSEEN = Duration.ofMillis(20);
+
+    /** How long a request may take that names no time, unless the settings say otherwise. */
+    static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(1);
 
     static final Path DIRECTORY = Path.of("/data");
     static final Path LOG = DIRECTORY.resolve("wal");
@@ -106,10 +112,16 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
     private final List<Seat> seats = new ArrayList<>();
     private final Map<SimProcess, Seat> byProcess = new HashMap<>();
     private final Invariants invariants = new Invariants(this::fail);
+    private final Calls calls = new Calls(this::fail);
+
+    /** The hosts of clients and of other clusters. */
+    private final List<Host> outsiders = new ArrayList<>();
+
+    private BiFunction<Host, StateMachine<C, R>, RaftBuilder<C, R, StateMachine<C, R>>> builders;
     private @Nullable Violation violation;
     private int elections;
     private int moves;
-    private int clients;
+
     private @Nullable Consumer<String> diary;
     private Runnable atHandover = () -> {};
 
@@ -145,6 +157,7 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
         this.agreement = new Agreement<>(machines, commands, results);
         this.commands = commands;
         this.results = results;
+        this.builders = (host, machine) -> Raft.builder(machine, commands, results);
         this.settings = builder -> {
             var unused = settings.apply(builder);
             return builder;
@@ -172,6 +185,11 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
     /** Sets what happens the next time that a leader sends another one to take over, before that hears of it. */
     void setAtHandover(Runnable action) {
         atHandover = action;
+    }
+
+    /** Sets how the configuration of a member begins, for an application that differs from host to host. */
+    void setBuilders(BiFunction<Host, StateMachine<C, R>, RaftBuilder<C, R, StateMachine<C, R>>> value) {
+        builders = value;
     }
 
     // ---- hosts and members
@@ -262,13 +280,12 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
         seat.starting = true;
         seat.run++;
         byProcess.put(process, seat);
-        RaftBuilder<C, R, StateMachine<C, R>> builder =
-                settings.apply(Raft.builder(machine.machine(), commands, results)
-                        .raftAddress(seat.host.address())
-                        .dataDirectory(DIRECTORY)
-                        .segmentBytes(SEGMENT_BYTES)
-                        .tickInterval(TICK)
-                        .requestTimeout(Duration.ofSeconds(1)));
+        RaftBuilder<C, R, StateMachine<C, R>> builder = settings.apply(builders.apply(seat.host, machine.machine())
+                .raftAddress(seat.host.address())
+                .dataDirectory(DIRECTORY)
+                .segmentBytes(SEGMENT_BYTES)
+                .tickInterval(TICK)
+                .requestTimeout(REQUEST_TIMEOUT));
         note("host " + number + ": a member starts, run " + seat.run);
         process.start(() -> {
             try {
@@ -343,7 +360,10 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
         Raft<C, R, StateMachine<C, R>> raft = seat.raft;
         SimProcess process = seat.host.process();
         if (raft != null && process != null) {
-            process.start(raft::close);
+            var unused = calls.block(process, "Raft.close/0", Simulation.CALM, () -> {
+                raft.close();
+                return true;
+            });
         }
     }
 
@@ -376,6 +396,7 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
         for (int host = 0; host < seats.size(); host++) {
             kill(host);
         }
+        outsiders.forEach(Host::kill);
     }
 
     /** Tells whether a process runs on a host, started or not. */
@@ -432,6 +453,23 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
     /** The id under which a member on a host took part last; 0 if none did. */
     long id(int host) {
         return seat(host).id;
+    }
+
+    /** The host on which a member took part last; -1 if another one has taken its place. */
+    int hostOf(long id) {
+        return IntStream.range(0, hosts())
+                .filter(host -> id(host) == id)
+                .findFirst()
+                .orElse(-1);
+    }
+
+    /** The process of a host that is up. */
+    SimProcess process(int host) {
+        return Objects.requireNonNull(seat(host).host.process());
+    }
+
+    Calls calls() {
+        return calls;
     }
 
     /** The node of a running member, for its view of itself; null if there is none. */
@@ -541,12 +579,31 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
      * under way to and from the client is late, lost or broken off as between members.
      */
     public RaftClient<C, R> openClient() {
-        clients++;
-        Host machine = new Host("10.2.0." + clients + ":7000", events, random.split());
-        String[] addresses = seats.stream().map(seat -> seat.host.address()).toArray(String[]::new);
         return RaftClient.builder(commands, results)
-                .addresses(addresses)
-                .open(machine.boot(network, turned -> {}, this::awaitAnswer).world());
+                .addresses(addresses())
+                .open(bootClient().world());
+    }
+
+    /** The current addresses of all hosts. */
+    List<String> addresses() {
+        return seats.stream().map(seat -> seat.host.address()).toList();
+    }
+
+    /** A process on a new machine without a member. */
+    SimProcess bootClient() {
+        return boot(addOutsider("10.2.0." + (outsiders.size() + 1) + ":7000"));
+    }
+
+    /** Adds a machine that has no number and no member of this cluster. */
+    Host addOutsider(String address) {
+        Host machine = new Host(address, events, random.split());
+        outsiders.add(machine);
+        return machine;
+    }
+
+    /** Begins a process that is no member of this cluster. */
+    SimProcess boot(Host machine) {
+        return machine.boot(network, turned -> {}, this::awaitAnswer);
     }
 
     /** The simulated time since the beginning. */
@@ -567,31 +624,13 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
         }
     }
 
-    /** Plans something for later that happens within a member's process, if that still runs then. */
-    void within(int host, Duration delay, Runnable action) {
-        SimProcess process = seat(host).host.process();
-        if (process != null) {
-            process.after(delay.toNanos(), action);
-        }
-    }
-
-    /** Plans something for when a member's process has gone on for so long without a pause, if it still runs then. */
-    void withinUnpaused(int host, Duration delay, Runnable action) {
-        SimProcess process = seat(host).host.process();
-        if (process != null) {
-            process.afterUnpaused(delay.toNanos(), action);
-        }
-    }
-
     /** Asks the member on a host for something, and does not wait for it; false if there is no member to ask. */
-    boolean onMember(int host, Function<Raft<?, ?, ?>, CompletableFuture<?>> request) {
+    boolean onMember(int host, String call, Function<Raft<?, ?, ?>, CompletableFuture<?>> request) {
         Raft<?, ?, ?> raft = raft(host);
         if (raft == null || raft.members().isEmpty()) {
             return false;
         }
-        within(host, () -> {
-            var unused = request.apply(raft).exceptionally(failure -> null);
-        });
+        var unused = calls.make(process(host), call, REQUEST_TIMEOUT, () -> request.apply(raft));
         return true;
     }
 
@@ -727,7 +766,7 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
                     answered[0] = true;
                 }
             });
-            process.after(2 * WATCH_NANOS, () -> {
+            process.afterUnpaused(2 * WATCH_NANOS, () -> {
                 if (!answered[0] && !node.hasStopped()) {
                     fail(Invariant.EVERY_REQUEST_ENDS, "member " + host + " does not answer what its status is");
                 }
@@ -756,7 +795,7 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
     void maintain(int host, Maintenance work) throws IOException, StartException, StorageException {
         Host machine = seat(host).host;
         try {
-            work.run(machine.boot(network, turned -> {}, this::awaitAnswer).world());
+            work.run(boot(machine).world());
         } finally {
             machine.kill();
         }

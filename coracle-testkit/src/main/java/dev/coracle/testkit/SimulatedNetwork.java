@@ -136,6 +136,25 @@ final class SimulatedNetwork {
         forEachLink(link -> link.slowNanos = 0);
     }
 
+    /** Ends what all links suffer alike. */
+    void resetConditions() {
+        conditions = new Conditions();
+    }
+
+    /** Makes both directions between two addresses as they were in the beginning. */
+    void heal(String one, String other) {
+        for (Link link : List.of(link(one, other), link(other, one))) {
+            link.cut = false;
+            link.slowNanos = 0;
+        }
+    }
+
+    /** Tells whether a node has opened a stream to the last member at an address, under that member's id. */
+    boolean wasCalledByPeer(String address) {
+        Endpoint endpoint = endpoints.get(address);
+        return endpoint != null && endpoint.calledByPeer;
+    }
+
     /** Lets one direction be slower, by up to so long; 0 ends it. */
     void slowDown(String from, String to, long nanos) {
         link(from, to).slowNanos = nanos;
@@ -253,7 +272,13 @@ final class SimulatedNetwork {
         return new Caller() {
             @Override
             public CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout) {
-                return SimulatedNetwork.this.call(process, 0, address, kind, request, timeout);
+                return call(0, address, kind, request, timeout);
+            }
+
+            @Override
+            public CompletableFuture<byte[]> call(
+                    long clusterId, String address, int kind, byte[] request, Duration timeout) {
+                return SimulatedNetwork.this.call(process, clusterId, 0, address, kind, request, timeout);
             }
 
             @Override
@@ -290,7 +315,7 @@ final class SimulatedNetwork {
     // ---- requests
 
     private CompletableFuture<byte[]> call(
-            SimProcess caller, long from, String address, int kind, byte[] request, Duration timeout) {
+            SimProcess caller, long clusterId, long from, String address, int kind, byte[] request, Duration timeout) {
         CompletableFuture<byte[]> answer = new CompletableFuture<>();
         String own = caller.host().address();
         OpenCall open = new OpenCall(caller, address, answer);
@@ -318,6 +343,12 @@ final class SimulatedNetwork {
                         delay(),
                         () -> answer.completeExceptionally(new CallException(
                                 CallException.Kind.UNREACHABLE, false, address + ": connection refused")));
+                return;
+            }
+            if (clusterId != 0 && clusterId != target.binding.clusterId()) {
+                caller.arrives(
+                        delay(),
+                        () -> answer.completeExceptionally(CallException.otherCluster(address + ": another cluster")));
                 return;
             }
             note(kind);
@@ -377,6 +408,9 @@ final class SimulatedNetwork {
             target.binding.callHandler().handle(from, kind, request, responder);
         } catch (RuntimeException e) {
             responder.unknown(String.valueOf(e.getMessage()));
+        } catch (Application.BugError e) {
+            // As the real transport does with an Error on one of its threads.
+            target.binding.listener().failed(e);
         }
     }
 
@@ -405,6 +439,7 @@ final class SimulatedNetwork {
         private @Nullable Inbound inbound;
         private String advertised = "";
         private List<Long> starts = List.of();
+        private boolean calledByPeer;
         private boolean closed;
 
         Endpoint(SimProcess process, World.Binding binding) {
@@ -434,7 +469,8 @@ final class SimulatedNetwork {
 
         @Override
         public CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout) {
-            return SimulatedNetwork.this.call(process, binding.id(), address, kind, request, timeout);
+            return SimulatedNetwork.this.call(
+                    process, binding.clusterId(), binding.id(), address, kind, request, timeout);
         }
 
         @Override
@@ -642,6 +678,7 @@ final class SimulatedNetwork {
         }
 
         private Verdict examine(Handshake handshake) {
+            calledByPeer |= handshake.receiver() == binding.id() && handshake.node() != binding.id();
             if (handshake.clusterId() != binding.clusterId()) {
                 if (handshake.receiver() == binding.id()) {
                     binding.listener().mistaken(handshake);

@@ -1,5 +1,7 @@
 package dev.coracle.testkit;
 
+import dev.coracle.ClusterClient;
+import dev.coracle.RaftClient;
 import dev.coracle.StateMachine;
 import dev.coracle.testkit.history.CheckResult;
 import dev.coracle.testkit.history.HistoryPicture;
@@ -37,6 +39,7 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
     private static final Duration LONGEST = Duration.ofMinutes(10);
     private static final Duration STEP = Duration.ofMillis(200);
     private static final int ACTIONS = 500;
+    private static final int MOST_COMMAND_BYTES = 4_096 + Numbered.HEAD_BYTES;
 
     /** How long clients let members try: shorter than many faults last, longer than most, longer than all. */
     private static final List<Duration> TIMEOUTS =
@@ -157,6 +160,15 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
                 runs - Math.max(0, left[0]));
     }
 
+    /** The names of the public calls that the world of a seed makes while its faults last. */
+    Set<String> callsDuringFaults(long seed) {
+        World world = new World(seed, plan, diary);
+        try (world.cluster) {
+            world.runFaults();
+            return world.cluster.calls().made();
+        }
+    }
+
     private @Nullable Violation violationOf(World world) {
         try {
             run(world);
@@ -185,11 +197,12 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
 
     private final class World {
         private final long seed;
-        private final SimulatedCluster<C, R> cluster;
+        private final SimulatedCluster<Numbered<C>, Numbered<R>> cluster;
         private final Operator operator;
         private final Nemesis nemesis;
         private final Workload<C, R, S> workload;
         private final Clients<C, R, S> clients;
+        private final Inspections<C, R> inspections;
 
         World(long seed, Plan plan, @Nullable Consumer<String> diary) {
             this.seed = seed;
@@ -202,48 +215,113 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
             Clients.Manners manners = new Clients.Manners(random.nextBoolean(), random.nextBoolean(), timeout);
             int segmentBytes = 8_192 << random.nextInt(4);
             long pendingBytes = random.nextInt(4) == 0 ? 8_192 << random.nextInt(4) : 64 << 20;
+            Ledger ledger = new Ledger(this::violated);
+            Application<C, R, S> application = new Application<>(workload, ledger, random.split());
             cluster = new SimulatedCluster<>(
                     random.nextLong(),
-                    workload::newMachine,
-                    workload.commands(),
-                    workload.results(),
+                    application::newMachine,
+                    application.commands(),
+                    application.results(),
                     builder -> builder.snapshotEntries(snapshotEntries)
                             .catchUpEntries(catchUpEntries)
                             .segmentBytes(segmentBytes)
-                            .maxEntryBytes(4_096)
+                            .maxEntryBytes(MOST_COMMAND_BYTES)
                             .maxPendingBytes(pendingBytes));
+            cluster.setBuilders(application::builder);
             if (diary != null) {
                 cluster.setDiary(diary);
             }
             for (int i = 0; i < count; i++) {
                 cluster.addHost();
             }
+            // The members are listed, or one founds the cluster and the others join it.
+            int listed = random.nextInt(3) == 0 ? 1 : count;
+            operator = new Operator(cluster, listed);
             for (int i = 0; i < count; i++) {
-                cluster.startFirst(i, count);
+                if (i >= listed) {
+                    operator.added();
+                }
+                operator.start(i);
             }
             // In the order of their declaration, whatever set they came in.
             Set<Fault> ordered = EnumSet.noneOf(Fault.class);
             ordered.addAll(faults);
             SplittableRandom troubles = random.split();
-            clients = new Clients<>(cluster, workload, random.split(), ACTIONS, plan, manners);
-            operator = new Operator(cluster, count);
-            nemesis = new Nemesis(cluster, troubles, operator, ordered, plan, clients, !manners.leases());
+            var remote = remoteClient(application);
+            RemoteClient<ClusterClient> console = console();
+            clients = new Clients<>(
+                    cluster, application, ledger, remote, workload, random.split(), ACTIONS, plan, manners);
+            inspections = new Inspections<>(cluster, application, ledger, console, random.split());
+            OtherClusters others = new OtherClusters(cluster, () -> {
+                remote.discardIfUnanswered();
+                console.discardIfUnanswered();
+            });
+            nemesis = new Nemesis(
+                    cluster,
+                    troubles,
+                    operator,
+                    ordered,
+                    plan,
+                    clients,
+                    inspections::write,
+                    new MemberFaults(cluster, operator, console),
+                    others,
+                    !manners.leases());
         }
 
-        SeedReport run() {
+        private RemoteClient<RaftClient<Numbered<C>, Numbered<R>>> remoteClient(Application<C, R, S> application) {
+            return new RemoteClient<>(
+                    cluster.bootClient(),
+                    world -> RaftClient.builder(application.commands(), application.results())
+                            .addresses(cluster.addresses())
+                            .requestTimeout(SimulatedCluster.REQUEST_TIMEOUT)
+                            .maxEntryBytes(MOST_COMMAND_BYTES)
+                            .open(world),
+                    (process, client) -> cluster.calls().run(process, "RaftClient.close/0", client::close));
+        }
+
+        /** The client of the operator's command line. */
+        private RemoteClient<ClusterClient> console() {
+            return new RemoteClient<>(
+                    cluster.bootClient(),
+                    world -> ClusterClient.builder()
+                            .addresses(cluster.addresses())
+                            .requestTimeout(SimulatedCluster.REQUEST_TIMEOUT)
+                            .open(world),
+                    (process, client) -> cluster.calls().run(process, "ClusterClient.close/0", client::close));
+        }
+
+        private void violated(Invariant invariant, String text) {
+            cluster.violated(invariant, text);
+        }
+
+        void runFaults() {
             require(Invariant.RECOVERY, cluster.runUntil(() -> cluster.leader() >= 0, CALM), "no first leader");
             clients.begin();
+            inspections.begin();
             nemesis.begin();
             require(
                     Invariant.EVERY_REQUEST_ENDS,
-                    cluster.runUntil(clients::areDone, LONGEST),
+                    cluster.runUntil(() -> clients.areDone() && !nemesis.isInTrial(), LONGEST),
                     "the clients are not done");
+            inspections.end();
             nemesis.calm();
+        }
+
+        SeedReport run() {
+            runFaults();
             long untilNanos = cluster.time().plus(CALM).toNanos();
             recover(untilNanos);
             while (!canBeReadEverywhere()) {
                 cluster.run(STEP);
                 recover(untilNanos);
+            }
+            while (!cluster.calls().pending().isEmpty()) {
+                require(
+                        Invariant.EVERY_REQUEST_ENDS,
+                        cluster.time().toNanos() < untilNanos + CALM.toNanos(),
+                        "calls do not end: " + cluster.calls().pending());
+                cluster.run(STEP);
             }
             compareStates();
             new Aftermath(cluster, operator, new SplittableRandom(~seed)).run();
@@ -290,7 +368,7 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
 
         private void compareStates() {
             for (int host = 0; host < cluster.hosts(); host++) {
-                Agreement<C, R>.Watched machine = cluster.machine(host);
+                var machine = cluster.machine(host);
                 if (cluster.member(host) != null && machine != null) {
                     machine.compareState();
                 }

@@ -1,0 +1,237 @@
+package dev.coracle.testkit;
+
+import dev.coracle.Codec;
+import dev.coracle.CommandRefusedException;
+import dev.coracle.EntryInfo;
+import dev.coracle.Member;
+import dev.coracle.QueryableStateMachine;
+import dev.coracle.Raft;
+import dev.coracle.RaftBuilder;
+import dev.coracle.RaftListener;
+import dev.coracle.StateMachine;
+import dev.coracle.raft.Check;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The application that the members of a {@link Simulation} run: a workload's state machine behind numbered requests. Its
+ * queries, checks, codecs and listeners throw at random on a host with {@link Fault#APPLICATION_THROWS}.
+ */
+final class Application<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
+    /** Precedes the index of the last command in each snapshot, so that it is found without the product's readers. */
+    private static final String MARKER = "<last command at>";
+
+    private final Workload<C, R, S> workload;
+    private final Ledger ledger;
+    private final SplittableRandom random;
+    private final Codec<Numbered<C>> commands;
+    private final Codec<Numbered<R>> results;
+
+    /** Whether the command check may refuse a command that is applied already, as a check for duplicate keys does. */
+    private final boolean refusesDuplicates;
+
+    private final Map<Integer, Function<? super S, ? extends R>> queries = new HashMap<>();
+
+    /** The requests whose results no member can encode. */
+    private final BitSet unencodable = new BitSet();
+
+    /** The index of the last command that any process on a host has applied. */
+    private final Map<Host, Long> reached = new HashMap<>();
+
+    private int requests;
+
+    Application(Workload<C, R, S> workload, Ledger ledger, SplittableRandom random) {
+        this.workload = workload;
+        this.ledger = ledger;
+        this.random = random;
+        this.commands = Numbered.codec(workload.commands());
+        this.results = Numbered.codec(workload.results());
+        this.refusesDuplicates = random.nextInt(3) == 0;
+    }
+
+    Codec<Numbered<C>> commands() {
+        return commands;
+    }
+
+    Codec<Numbered<R>> results() {
+        return results;
+    }
+
+    Machine newMachine() {
+        return new Machine();
+    }
+
+    /** Numbers an action that is sent by way of a host. */
+    Numbered<C> request(Workload.Action<C, R, S> action, Host asked) {
+        int number = ++requests;
+        Function<? super S, ? extends R> query = action.query();
+        if (query != null) {
+            queries.put(number, query);
+        }
+        unencodable.set(number, asked.applicationThrows() && random.nextInt(4) == 0);
+        return new Numbered<>(number, action.command());
+    }
+
+    /** A command that goes through the log and leaves the workload's state as it is. */
+    Numbered<C> emptyWrite() {
+        return new Numbered<>(++requests, null);
+    }
+
+    long reachedOn(Host host) {
+        return reached.getOrDefault(host, 0L);
+    }
+
+    /** The index of the last command in the state that a backup holds; 0 if it holds none. */
+    static long lastIndexIn(byte[] backup) {
+        int at = new String(backup, StandardCharsets.ISO_8859_1).indexOf(MARKER);
+        return at < 0 ? 0 : ByteBuffer.wrap(backup).getLong(at + MARKER.length());
+    }
+
+    /** A member's state machine with its own type. */
+    @SuppressWarnings("unchecked") // All members' machines come from newMachine.
+    Machine machine(StateMachine<Numbered<C>, Numbered<R>> ofMember) {
+        return (Machine) ofMember;
+    }
+
+    /** Configures the member on a host. */
+    RaftBuilder<Numbered<C>, Numbered<R>, StateMachine<Numbered<C>, Numbered<R>>> builder(
+            Host host, StateMachine<Numbered<C>, Numbered<R>> machine) {
+        machine(machine).host = host;
+        return Raft.builder(
+                        machine,
+                        Codec.of(commands::encode, bytes -> decode(host, bytes)),
+                        Codec.of(this::encode, results::decode))
+                .commandCheck(command -> check(host, command))
+                .listener(new RaftListener() {
+                    @Override
+                    public void onLeaderChanged(Optional<Member> leader) {
+                        maybeThrow(host);
+                    }
+                });
+    }
+
+    private Numbered<C> decode(Host host, byte[] bytes) {
+        // A member that cannot decode a committed command stops, as it should.
+        SimProcess process = host.process();
+        if (process != null && !process.isApplying()) {
+            maybeThrow(host);
+        }
+        return commands.decode(bytes);
+    }
+
+    private byte[] encode(Numbered<R> result) {
+        if (unencodable.get(result.number())) {
+            throwSomething();
+        }
+        return results.encode(result);
+    }
+
+    private void check(Host host, Numbered<C> command) {
+        maybeThrow(host);
+        if (refusesDuplicates && ledger.indexOf(command.number()) != 0 && random.nextBoolean()) {
+            throw new CommandRefusedException("the key exists already");
+        }
+    }
+
+    private void maybeThrow(Host host) {
+        if (host.applicationThrows() && random.nextInt(3) == 0) {
+            throwSomething();
+        }
+    }
+
+    private void throwSomething() {
+        switch (random.nextInt(4)) {
+            case 0 -> throw new CommandRefusedException("a simulated refusal");
+            case 1 -> throw new BugException();
+            default -> throw new BugError();
+        }
+    }
+
+    /** A simulated bug of the application. */
+    static final class BugException extends IllegalArgumentException {
+        private static final long serialVersionUID = 1L;
+    }
+
+    /** A simulated bug of the application that is no exception. */
+    static final class BugError extends StackOverflowError {
+        private static final long serialVersionUID = 1L;
+    }
+
+    /** The state machine of one run of a member. */
+    final class Machine implements QueryableStateMachine<Numbered<C>, Numbered<R>> {
+        private final S state = workload.newMachine();
+        private @Nullable Host host;
+        private long lastIndex;
+
+        /** The index of the last command in this state. */
+        long lastIndex() {
+            return lastIndex;
+        }
+
+        @Override
+        public Numbered<R> apply(Numbered<C> request) {
+            throw Check.unreachable("members pass the entry with each command");
+        }
+
+        @Override
+        public Numbered<R> apply(Numbered<C> request, EntryInfo entry) {
+            C command = request.value();
+            R result = command == null ? null : state.apply(command, entry);
+            ledger.onApplied(request.number(), entry.index());
+            reach(entry.index());
+            return new Numbered<>(request.number(), result);
+        }
+
+        @Override
+        public Numbered<R> query(Numbered<C> request) {
+            maybeThrow(Objects.requireNonNull(host));
+            return new Numbered<>(
+                    request.number(),
+                    Objects.requireNonNull(queries.get(request.number())).apply(state));
+        }
+
+        @Override
+        public PinnedState snapshot() {
+            long pinnedIndex = lastIndex;
+            PinnedState pinned = state.snapshot();
+            return new PinnedState() {
+                @Override
+                public void writeTo(OutputStream out) throws IOException {
+                    out.write(MARKER.getBytes(StandardCharsets.ISO_8859_1));
+                    new DataOutputStream(out).writeLong(pinnedIndex);
+                    pinned.writeTo(out);
+                }
+
+                @Override
+                public void close() {
+                    pinned.close();
+                }
+            };
+        }
+
+        @Override
+        public void restore(InputStream in) throws IOException {
+            in.skipNBytes(MARKER.length());
+            reach(new DataInputStream(in).readLong());
+            state.restore(in);
+        }
+
+        private void reach(long index) {
+            lastIndex = index;
+            reached.merge(Objects.requireNonNull(host), index, Math::max);
+        }
+    }
+}

@@ -1,0 +1,182 @@
+package dev.coracle.testkit;
+
+import dev.coracle.node.NodeView;
+import dev.coracle.node.RaftNode;
+import dev.coracle.raft.ConfState;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.LongConsumer;
+
+/**
+ * Checks {@link Invariant#MAJORITY_SERVES} in the middle of the faults. A trial heals a bare majority of the voters and the
+ * links between them, keeps every other host as broken as it is, and writes until a write succeeds.
+ */
+final class Availability {
+    /** How many election timeouts a healthy majority may take. */
+    static final int ELECTION_TIMEOUTS = 30;
+
+    /** A trial ends without a verdict after so many election timeouts, if members of its majority keep leaving or stopping. */
+    private static final int LONGEST = 3 * ELECTION_TIMEOUTS;
+
+    private static final Duration ELECTION_TIMEOUT = Duration.ofNanos(Nemesis.TIMEOUT_NANOS);
+
+    /** Writes by way of a host; {@code done} gets the entry's index if that succeeds. */
+    interface Writer {
+        void write(int host, LongConsumer done);
+    }
+
+    private final SimulatedCluster<?, ?> cluster;
+    private final Operator operator;
+    private final FaultTimer timer;
+    private final Writer writer;
+
+    Availability(SimulatedCluster<?, ?> cluster, Operator operator, FaultTimer timer, Writer writer) {
+        this.cluster = cluster;
+        this.operator = operator;
+        this.timer = timer;
+        this.writer = writer;
+    }
+
+    /** Runs a trial, with a majority that does without the host {@code victim} if it can. */
+    void check(int victim, SplittableRandom chance) {
+        new Trial(victim, chance, index -> timer.release()).step();
+    }
+
+    /** Runs a trial, asks for a change of members, and checks {@link Invariant#NEW_VOTERS_STORE} before anything heals. */
+    void checkChange(int victim, SplittableRandom chance, Runnable change) {
+        // The second trial lets changes take effect that were approved before the first one.
+        LongConsumer settle = index ->
+                cluster.after(ELECTION_TIMEOUT, () -> new Trial(victim, chance, later -> judge(change, index)).step());
+        new Trial(victim, chance, settle).step();
+    }
+
+    private void judge(Runnable change, long committed) {
+        List<Long> before = leadersVoters();
+        change.run();
+        cluster.after(ELECTION_TIMEOUT.multipliedBy(2), () -> {
+            List<Long> after = leadersVoters();
+            List<Long> lacking = after.stream()
+                    .filter(id -> !cluster.invariants().hasStored(id, committed))
+                    .toList();
+            boolean changed = !before.isEmpty() && !after.isEmpty() && !before.equals(after);
+            if (changed && (!before.containsAll(lacking) || 2 * lacking.size() >= after.size())) {
+                cluster.violated(
+                        Invariant.NEW_VOTERS_STORE,
+                        "the voters " + before + " became " + after + ", of which " + lacking
+                                + " have not stored index " + committed);
+            }
+            timer.release();
+        });
+    }
+
+    private List<Long> leadersVoters() {
+        NodeView leader = operator.leader();
+        return leader == null ? List.of() : leader.configuration().voters();
+    }
+
+    private final class Trial {
+        /** The hosts in the order in which they are healed. */
+        private final List<Integer> candidates = new ArrayList<>();
+
+        private final List<Integer> healthy = new ArrayList<>();
+        private final LongConsumer served;
+        private int steps;
+
+        /** The election timeouts since the last host was healed or started. */
+        private int waited;
+
+        private boolean over;
+
+        Trial(int victim, SplittableRandom chance, LongConsumer served) {
+            this.served = served;
+            for (int host = 0; host < cluster.hosts(); host++) {
+                if (host != victim) {
+                    candidates.add(chance.nextInt(candidates.size() + 1), host);
+                }
+            }
+            candidates.add(victim);
+            timer.hold();
+            cluster.network().resetConditions();
+        }
+
+        private void step() {
+            if (over) {
+                return;
+            }
+            if (++steps > LONGEST || !healMajority()) {
+                over = true;
+                timer.release();
+                return;
+            }
+            if (waited++ == ELECTION_TIMEOUTS) {
+                cluster.violated(
+                        Invariant.MAJORITY_SERVES,
+                        "the hosts " + healthy + " are healthy and connected, and no write has succeeded for "
+                                + ELECTION_TIMEOUTS + " election timeouts: " + cluster);
+            }
+            healthy.forEach(host -> writer.write(host, this::onWritten));
+            cluster.after(ELECTION_TIMEOUT, this::step);
+        }
+
+        private void onWritten(long index) {
+            if (!over) {
+                over = true;
+                cluster.note("the healthy hosts " + healthy + " serve within " + waited + " election timeouts");
+                cluster.after(Duration.ZERO, () -> served.accept(index));
+            }
+        }
+
+        /**
+         * During a change, members count votes by the configuration that each has applied, so a majority of each of these is
+         * healed as far as its members still exist. False if too many disks of the newest configuration are lost.
+         */
+        private boolean healMajority() {
+            boolean possible = healMajority(cluster.invariants().committedBy());
+            for (int i = 0; i < healthy.size(); i++) {
+                int host = healthy.get(i);
+                RaftNode node = cluster.node(host);
+                if (node != null && !node.hasStopped()) {
+                    healMajority(node.view().configuration());
+                    continue;
+                }
+                waited = 0;
+                if (!cluster.isUp(host)) {
+                    operator.start(host);
+                }
+            }
+            return possible;
+        }
+
+        private boolean healMajority(ConfState configuration) {
+            return healMajority(configuration.voters())
+                    && (!configuration.isJoint() || healMajority(configuration.votersOutgoing()));
+        }
+
+        private boolean healMajority(List<Long> voters) {
+            long count = healthy.stream()
+                    .filter(host -> voters.contains(cluster.id(host)))
+                    .count();
+            for (int host : candidates) {
+                if (count <= voters.size() / 2
+                        && voters.contains(cluster.id(host))
+                        && !healthy.contains(host)
+                        && operator.hasSoundDisk(host)) {
+                    heal(host);
+                    count++;
+                }
+            }
+            return count > voters.size() / 2;
+        }
+
+        private void heal(int host) {
+            cluster.note("host " + host + " is healed");
+            cluster.pause(host, Duration.ZERO);
+            cluster.host(host).recover();
+            healthy.forEach(other -> cluster.network().heal(cluster.address(host), cluster.address(other)));
+            healthy.add(host);
+            waited = 0;
+        }
+    }
+}

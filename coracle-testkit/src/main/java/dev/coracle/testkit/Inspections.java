@@ -1,0 +1,244 @@
+package dev.coracle.testkit;
+
+import dev.coracle.ClusterClient;
+import dev.coracle.Member;
+import dev.coracle.MemberReport;
+import dev.coracle.RaftStatus;
+import dev.coracle.raft.RawNode;
+import java.io.ByteArrayOutputStream;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Makes the calls that look at a cluster or save its state, at random times, and checks the promise of each. */
+final class Inspections<C, R extends @Nullable Object> {
+    private static final long MEAN_PAUSE_NANOS = 2 * Nemesis.TIMEOUT_NANOS;
+    private static final Duration REQUEST = SimulatedCluster.REQUEST_TIMEOUT;
+
+    /** The time to find the members, and for the slowest to report. */
+    private static final Duration REPORTS = REQUEST.plusSeconds(5);
+
+    /** These calls take as long as the state is large. They must end once the faults have ended. */
+    private static final Duration LARGE_STATE = Duration.ofHours(1);
+
+    /** After three election timeouts without a leader, by a fast clock, a snapshot covers only what its member knows. */
+    private static final Duration WITHOUT_LEADER = Duration.ofNanos(3 * Nemesis.TIMEOUT_NANOS * 9 / 10);
+
+    private final SimulatedCluster<Numbered<C>, Numbered<R>> cluster;
+    private final Application<C, R, ?> application;
+    private final Ledger ledger;
+    private final RemoteClient<ClusterClient> console;
+    private final Calls calls;
+    private final SplittableRandom random;
+    private boolean over;
+
+    Inspections(
+            SimulatedCluster<Numbered<C>, Numbered<R>> cluster,
+            Application<C, R, ?> application,
+            Ledger ledger,
+            RemoteClient<ClusterClient> console,
+            SplittableRandom random) {
+        this.cluster = cluster;
+        this.application = application;
+        this.ledger = ledger;
+        this.console = console;
+        this.calls = cluster.calls();
+        this.random = random;
+    }
+
+    void begin() {
+        cluster.after(Duration.ofNanos(random.nextLong(2 * MEAN_PAUSE_NANOS)), () -> {
+            if (!over) {
+                inspect(random.nextInt(cluster.hosts()));
+                begin();
+            }
+        });
+    }
+
+    void end() {
+        over = true;
+    }
+
+    /** Writes by way of the member on a host, if there is one; {@code done} gets the entry's index. */
+    void write(int host, LongConsumer done) {
+        var raft = cluster.raft(host);
+        if (raft == null) {
+            return;
+        }
+        Numbered<C> command = application.emptyWrite();
+        calls.onEnd(
+                calls.make(
+                        cluster.process(host),
+                        "Raft.proposeWithIndex/1",
+                        REQUEST,
+                        () -> raft.proposeWithIndex(command)),
+                applied -> {
+                    ledger.onAcknowledged(command.number());
+                    require(
+                            Invariant.CERTAINTY,
+                            applied.index() == ledger.indexOf(command.number()),
+                            "a wrong index in " + applied);
+                    done.accept(applied.index());
+                },
+                failure -> ledger.onFailed(command.number(), failure));
+    }
+
+    private void inspect(int host) {
+        var raft = cluster.raft(host);
+        if (raft == null) {
+            return;
+        }
+        SimProcess process = cluster.process(host);
+        switch (random.nextInt(10)) {
+            case 0 -> check(calls.block(process, "Raft.status/0", REQUEST, raft::status), this::checkStatus);
+            case 1 -> check(calls.make(process, "Raft.statusAsync/0", REQUEST, raft::statusAsync), this::checkStatus);
+            case 2 -> check(calls.make(process, "Raft.reports/0", REPORTS, raft::reports), this::checkReports);
+            case 3 -> check(remotely("ClusterClient.status/0", REPORTS, console.get()::status), this::checkReports);
+            case 4 ->
+                check(
+                        remotely("ClusterClient.members/0", REPORTS, console.get()::members),
+                        members -> members.forEach(this::checkMember));
+            case 5 -> check(calls.make(process, "Raft.awaitLeader/0", REQUEST, raft::awaitLeader), this::checkMember);
+            case 6 -> write(host, index -> readAt(random.nextInt(cluster.hosts()), index));
+            case 7 -> write(host, index -> awaitAppliedEverywhere(host, index));
+            case 8 -> save(host);
+            default -> {
+                // Two operators who do not know of each other.
+                save(host);
+                write(host, index -> save(host));
+            }
+        }
+    }
+
+    private void save(int host) {
+        var raft = cluster.raft(host);
+        if (raft == null) {
+            return;
+        }
+        SimProcess process = cluster.process(host);
+        ClusterClient client = console.get();
+        Member member = Member.voter(raft.id(), raft.raftAddress());
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        long acknowledged = ledger.acknowledgedIndex();
+        long applied = Objects.requireNonNull(cluster.node(host)).view().applied();
+        Duration leaderless = cluster.time().plus(WITHOUT_LEADER);
+        int way = random.nextInt(4);
+        CompletableFuture<Long> covered = switch (way) {
+            case 0 -> calls.make(process, "Raft.snapshot/0", REQUEST, raft::snapshot);
+            case 1 -> remotely("ClusterClient.snapshot/1", LARGE_STATE, () -> client.snapshot(member));
+            case 2 ->
+                calls.block(process, "Raft.backup/1", LARGE_STATE, () -> {
+                    raft.backup(out);
+                    return Application.lastIndexIn(out.toByteArray());
+                });
+            default ->
+                calls.block(console.process(), "ClusterClient.backup/1", LARGE_STATE, () -> {
+                    client.backup(out);
+                    return Application.lastIndexIn(out.toByteArray());
+                });
+        };
+        check(
+                covered,
+                index -> require(
+                        Invariant.BACKUP_COMPLETE,
+                        index >= acknowledged
+                                || (way < 2
+                                        && index >= applied
+                                        && cluster.time().compareTo(leaderless) > 0),
+                        (way < 2 ? "a snapshot" : "a backup") + " ends at index " + index + ", and " + acknowledged
+                                + " was acknowledged before the call"));
+    }
+
+    private void readAt(int host, long index) {
+        var raft = cluster.raft(host);
+        if (raft != null) {
+            check(
+                    calls.make(
+                            cluster.process(host),
+                            "Raft.readAt/2",
+                            REQUEST,
+                            () -> raft.readAt(
+                                    index, state -> application.machine(state).lastIndex())),
+                    seen -> require(
+                            Invariant.LINEARIZABILITY,
+                            seen >= index,
+                            "a read at index " + index + " saw the state of " + seen));
+        }
+    }
+
+    private void awaitAppliedEverywhere(int host, long index) {
+        var raft = cluster.raft(host);
+        if (raft == null) {
+            return;
+        }
+        List<Member> before = raft.members();
+        check(
+                calls.make(
+                        cluster.process(host),
+                        "Raft.awaitAppliedEverywhere/1",
+                        REQUEST,
+                        () -> raft.awaitAppliedEverywhere(index)),
+                nothing -> {
+                    for (Member member : raft.members()) {
+                        int other = cluster.hostOf(member.id());
+                        if (other >= 0 && before.contains(member)) {
+                            require(
+                                    Invariant.CERTAINTY,
+                                    application.reachedOn(cluster.host(other)) >= index,
+                                    "index " + index + " was reported as applied everywhere, and " + member
+                                            + " lacks it");
+                        }
+                    }
+                });
+    }
+
+    private void checkStatus(RaftStatus status) {
+        checkLeader(status.leader(), status.term());
+        require(
+                Invariant.OWN_INVARIANTS,
+                status.applied() <= status.commit(),
+                "node " + status.id() + " has applied more than is committed");
+    }
+
+    private void checkReports(List<MemberReport> reports) {
+        for (MemberReport report : reports) {
+            checkMember(report.member());
+            checkLeader(report.leader(), report.term());
+        }
+    }
+
+    private void checkLeader(long leader, long term) {
+        require(
+                Invariant.ELECTION_SAFETY,
+                leader == RawNode.NONE || cluster.invariants().mayHaveLed(leader, term),
+                "a status names node " + leader + " as the leader of term " + term + ", which had another one");
+    }
+
+    private void checkMember(Member member) {
+        require(
+                Invariant.CLUSTERS_APART,
+                member.id() != OtherClusters.STRANGER,
+                member + " belongs to another cluster");
+    }
+
+    private <T> CompletableFuture<T> remotely(String name, Duration timeout, Supplier<CompletableFuture<T>> call) {
+        return console.track(calls.make(console.process(), name, timeout, call));
+    }
+
+    /** During faults each of these calls may fail; a success must keep its promise. */
+    private <T extends @Nullable Object> void check(CompletableFuture<T> call, Consumer<T> promise) {
+        calls.onEnd(call, promise, failure -> {});
+    }
+
+    private void require(Invariant invariant, boolean holds, String otherwise) {
+        if (!holds) {
+            cluster.violated(invariant, otherwise);
+        }
+    }
+}

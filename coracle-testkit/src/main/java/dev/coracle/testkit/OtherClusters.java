@@ -1,0 +1,131 @@
+package dev.coracle.testkit;
+
+import dev.coracle.Codec;
+import dev.coracle.Member;
+import dev.coracle.QueryableStateMachine;
+import dev.coracle.Raft;
+import dev.coracle.StartException;
+import dev.coracle.World;
+import dev.coracle.node.StorageException;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/** Runs clusters of one member at addresses that the simulated cluster has used, and checks {@link Invariant#CLUSTERS_APART}. */
+final class OtherClusters {
+    /** The id of a member that has nothing to do with the simulated cluster. */
+    static final long STRANGER = 1_000_000;
+
+    /** How often a supervisor looks at its member, which has that long to stop after a call. */
+    private static final Duration LOOK = Duration.ofNanos(2 * Nemesis.TIMEOUT_NANOS);
+
+    private static final int LOOKS = 8;
+
+    private final SimulatedCluster<?, ?> cluster;
+    private final Runnable beforeReuse;
+
+    /** @param beforeReuse runs before another cluster takes an address */
+    OtherClusters(SimulatedCluster<?, ?> cluster, Runnable beforeReuse) {
+        this.cluster = cluster;
+        this.beforeReuse = beforeReuse;
+    }
+
+    /** False while a member starts: with an empty directory it may rightly join any cluster of its name that it finds. */
+    boolean mayStart() {
+        return IntStream.range(0, cluster.hosts()).noneMatch(cluster::isStarting);
+    }
+
+    /** Starts a founder with an empty disk and the cluster's name, listed alone, under a supervisor that restarts it for a while. */
+    void start(long id, String address) {
+        beforeReuse.run();
+        Host host = cluster.addOutsider(address);
+// A founder tells its first cluster from a later one by the calendar, which must not have gone back.
+host.jumpClock(Duration.ofDays(1).toNanos());
+new Founder(id, host).supervise(LOOKS);
+    }
+
+    private final class Founder {
+        private final long id;
+        private final Host host;
+        private boolean serves;
+        private boolean called;
+
+        Founder(long id, Host host) {
+            this.id = id;
+            this.host = host;
+        }
+
+        private void supervise(int looks) {
+            if (called && serves) {
+                cluster.violated(
+                        Invariant.CLUSTERS_APART,
+                        "the emptied founder at " + host.address()
+                                + " serves a second cluster after its first one has called");
+            }
+            called |= host.isUp() && cluster.network().wasCalledByPeer(host.address());
+            if (!serves || looks == 0) {
+                host.kill();
+                cluster.network().ended(host.address());
+            }
+            if (looks > 0) {
+                if (!host.isUp()) {
+                    SimProcess process = cluster.boot(host);
+                    process.start(() -> run(process.world()));
+                }
+                cluster.after(LOOK, () -> supervise(looks - 1));
+            }
+        }
+
+        private void run(World world) {
+            try {
+                Raft<?, ?, ?> raft = Raft.builder(new Untouched(host.address()), Codec.bytes(), Codec.bytes())
+                        .raftAddress(host.address())
+                        .dataDirectory(SimulatedCluster.DIRECTORY)
+                        .segmentBytes(8_192)
+                        .tickInterval(SimulatedCluster.TICK)
+                        .members(List.of(Member.voter(id, host.address())))
+                        .start(world);
+                serves = true;
+                var unused = raft.stopped().thenAccept(reason -> onStopped(reason.text()));
+            } catch (StartException | StorageException e) {
+                onStopped(String.valueOf(e.getMessage()));
+            }
+        }
+
+        private void onStopped(String reason) {
+            serves = false;
+            if (id == STRANGER) {
+                cluster.violated(Invariant.CLUSTERS_APART, "an unrelated cluster was stopped: " + reason);
+            }
+        }
+    }
+
+    /** The state machine of a cluster that has no clients of its own. */
+    private final class Untouched implements QueryableStateMachine<byte[], byte[]> {
+        private final String address;
+
+        Untouched(String address) {
+            this.address = address;
+        }
+
+        @Override
+        public byte[] apply(byte[] command) {
+            return query(command);
+        }
+
+        @Override
+        public byte[] query(byte[] request) {
+            cluster.violated(Invariant.CLUSTERS_APART, "a request was served by another cluster, at " + address);
+            return request;
+        }
+
+        @Override
+        public PinnedState snapshot() {
+            return out -> {};
+        }
+
+        @Override
+        public void restore(InputStream in) {}
+    }
+}

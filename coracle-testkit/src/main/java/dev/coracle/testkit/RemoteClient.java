@@ -1,0 +1,71 @@
+package dev.coracle.testkit;
+
+import dev.coracle.World;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A {@link RaftClient} or {@link ClusterClient} in a process of its own. After several failures in a row it is closed and
+ * opened with the hosts' current addresses, since all members that it knew may have moved.
+ */
+final class RemoteClient<T> {
+    private static final int MOST_FAILURES = 4;
+
+    private final SimProcess process;
+    private final Function<World, T> open;
+    private final BiConsumer<SimProcess, T> close;
+    private @Nullable T client;
+    private boolean answered;
+    private int failures;
+
+    RemoteClient(SimProcess process, Function<World, T> open, BiConsumer<SimProcess, T> close) {
+        this.process = process;
+        this.open = open;
+        this.close = close;
+    }
+
+    SimProcess process() {
+        return process;
+    }
+
+    T get() {
+        if (client == null) {
+            client = open.apply(process.world());
+        }
+        return client;
+    }
+
+    /** Notes how a call of the current client ends, and returns the call. */
+    <V extends @Nullable Object> CompletableFuture<V> track(CompletableFuture<V> call) {
+        T asked = get();
+        var unused = call.whenComplete((result, failure) -> {
+            if (!asked.equals(client)) {
+                return;
+            }
+            answered |= failure == null;
+            failures = failure == null ? 0 : failures + 1;
+            if (failures == MOST_FAILURES) {
+                discard();
+            }
+        });
+        return call;
+    }
+
+    /** An address passes to another cluster of the same name. A client without a first answer could not tell the two apart. */
+    void discardIfUnanswered() {
+        if (!answered) {
+            discard();
+        }
+    }
+
+    private void discard() {
+        if (client != null) {
+            close.accept(process, client);
+        }
+        client = null;
+        answered = false;
+        failures = 0;
+    }
+}
