@@ -134,7 +134,8 @@ final class Application<C, R extends @Nullable Object, S extends StateMachine<C,
 
     private byte[] encode(Numbered<R> result) {
         if (unencodable.get(result.number())) {
-            throwSomething();
+            // Alike on all members, whose tables of sessions record it.
+            throwSomething(result.number());
         }
         return results.encode(result);
     }
@@ -148,12 +149,12 @@ final class Application<C, R extends @Nullable Object, S extends StateMachine<C,
 
     private void maybeThrow(Host host) {
         if (host.applicationThrows() && random.nextInt(3) == 0) {
-            throwSomething();
+            throwSomething(random.nextInt(4));
         }
     }
 
-    private void throwSomething() {
-        switch (random.nextInt(4)) {
+    private void throwSomething(int choice) {
+        switch (choice % 4) {
             case 0 -> throw new CommandRefusedException("a simulated refusal");
             case 1 -> throw new BugException();
             default -> throw new BugError();

@@ -15,7 +15,7 @@ import java.util.function.LongConsumer;
  */
 final class Availability {
     /** How many election timeouts a healthy majority may take. */
-    static final int ELECTION_TIMEOUTS = 30;
+    static final int ELECTION_TIMEOUTS = 20;
 
     /** A trial ends without a verdict after so many election timeouts, if members of its majority keep leaving or stopping. */
     private static final int LONGEST = 3 * ELECTION_TIMEOUTS;

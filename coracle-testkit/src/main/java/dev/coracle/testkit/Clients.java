@@ -197,7 +197,9 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
                                 endOnce.accept(() -> recordResult(operation, result));
                             },
                             failure -> {
-                                if (action.command() != null) { ledger.onFailed(request.number(), failure); }
+                                if (action.command() != null) {
+                                    ledger.onFailed(request.number(), failure);
+                                }
                                 endOnce.accept(() -> recordFailure(operation, isCertain(failure)));
                             });
             // The member may be paused or dead, so a client has a timeout of its own.

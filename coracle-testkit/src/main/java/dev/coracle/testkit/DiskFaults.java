@@ -70,13 +70,15 @@ final class DiskFaults {
         return true;
     }
 
-    /** Kills a member, and flips a bit of its newest snapshot. */
+    /** Flips a bit of a member's newest snapshot, while the member runs or after killing it. */
     boolean rotSnapshot(int host, SplittableRandom chance) {
         if (!mayRot(host)) {
             return false;
         }
         SimDisk disk = cluster.host(host).disk();
-        cluster.kill(host);
+        if (chance.nextBoolean()) {
+            cluster.kill(host);
+        }
         List<String> snapshots = new ArrayList<>(disk.durableNames(SimulatedCluster.SNAPSHOTS));
         snapshots.removeIf(name -> !name.endsWith(".snap"));
         boolean rotten = false;

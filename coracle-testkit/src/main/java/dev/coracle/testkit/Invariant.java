@@ -52,6 +52,6 @@ public enum Invariant {
     NEW_VOTERS_STORE,
     /** No request is served by another cluster, and an emptied founder stays stopped once its first cluster has called. */
     CLUSTERS_APART,
-    /** While a majority is healthy and connected, a write succeeds within 30 election timeouts, whatever the rest suffers. */
+    /** While a majority is healthy and connected, a write succeeds within 20 election timeouts, whatever the rest suffers. */
     MAJORITY_SERVES
 }

@@ -27,7 +27,7 @@ final class Nemesis {
     /** The length of a fault that lasts until it is mended. */
     private static final Duration UNTIL_MENDED = Duration.ofDays(1);
 
-    /** One of so many faults is followed by a trial of the {@link Availability}. */
+    /** One of so many faults is followed by a trial of the {@link Availability}; more if the broken member still answers. */
     private static final int FAULTS_A_TRIAL = 10;
 
     private final SimulatedCluster<?, ?> cluster;
@@ -148,7 +148,9 @@ final class Nemesis {
             struck.set(number);
             cluster.note("fault " + number + ": " + fault + ", host " + host);
             done.merge(fault, 1, Integer::sum);
-            if (!timer.isHeld() && chance.nextInt(FAULTS_A_TRIAL) == 0) {
+            boolean stillAnswers =
+                    fault == Fault.HANGING_MACHINE || fault == Fault.HANGING_DISK || fault == Fault.FULL_DISK;
+            if (!timer.isHeld() && chance.nextInt(stillAnswers ? 2 : FAULTS_A_TRIAL) == 0) {
                 availability.check(host, chance);
             }
         }

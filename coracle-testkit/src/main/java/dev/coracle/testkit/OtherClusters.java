@@ -40,9 +40,9 @@ final class OtherClusters {
     void start(long id, String address) {
         beforeReuse.run();
         Host host = cluster.addOutsider(address);
-// A founder tells its first cluster from a later one by the calendar, which must not have gone back.
-host.jumpClock(Duration.ofDays(1).toNanos());
-new Founder(id, host).supervise(LOOKS);
+        // A founder tells its first cluster from a later one by the calendar, which must not have gone back.
+        host.jumpClock(Duration.ofDays(1).toNanos());
+        new Founder(id, host).supervise(LOOKS);
     }
 
     private final class Founder {

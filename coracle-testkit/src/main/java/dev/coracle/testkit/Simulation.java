@@ -210,6 +210,7 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
             workload = workloads.get();
             int count = hosts > 0 ? hosts : 3 + 2 * random.nextInt(2);
             int snapshotEntries = 10 + random.nextInt(100);
+            int heartbeatTicks = 1 + random.nextInt(3);
             int catchUpEntries = random.nextInt(50);
             Duration timeout = TIMEOUTS.get(random.nextInt(TIMEOUTS.size()));
             Clients.Manners manners = new Clients.Manners(random.nextBoolean(), random.nextBoolean(), timeout);
@@ -223,6 +224,7 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
                     application.commands(),
                     application.results(),
                     builder -> builder.snapshotEntries(snapshotEntries)
+                            .heartbeatTicks(heartbeatTicks)
                             .catchUpEntries(catchUpEntries)
                             .segmentBytes(segmentBytes)
                             .maxEntryBytes(MOST_COMMAND_BYTES)

@@ -186,7 +186,9 @@ class CopiedDirectoryTest {
             if (host != leader) {
                 long id = host + 1L;
                 cluster.onMember(
-                        leader, raft -> raft.change(MemberChanges.none().demote(id)));
+                        leader,
+                        "Raft.change/1",
+                        raft -> raft.change(MemberChanges.none().demote(id)));
                 until(() -> cluster.member(leader).members().stream()
                         .anyMatch(member -> member.id() == id && member.role() == Member.Role.LEARNER));
             }

@@ -184,7 +184,7 @@ class MembersComeAndGoTest {
             begin(2);
             int staying = cluster.leader();
             int leaving = 1 - staying;
-            cluster.onMember(leaving, Raft::leave);
+            cluster.onMember(leaving, "Raft.leave/0", Raft::leave);
             until(() -> cluster.stopReason(leaving) != null);
             cluster.crash(staying);
             cluster.startFirst(staying, 2);
@@ -314,12 +314,12 @@ class MembersComeAndGoTest {
             int leader = cluster.leader();
             int going = (leader + 1) % voters;
             long index = cluster.node(leader).view().commit() + step;
-            cluster.onMember(leader, raft -> raft.change(changes.remove(going + 1)));
+            cluster.onMember(leader, "Raft.change/1", raft -> raft.change(changes.remove(going + 1)));
             until(() -> cluster.node(leader).view().commit() >= index);
             IntStream.range(0, 4)
                     .filter(host -> host != leader && host != going)
                     .forEach(host -> cluster.cut(leader, host));
-            cluster.onMember(leader, raft -> member(leader).propose(0L));
+            cluster.onMember(leader, "Raft.propose/1", raft -> member(leader).propose(0L));
             cluster.run(Duration.ofMillis(300));
             cluster.crash(leader);
             until(() -> cluster.leader() >= 0);
@@ -600,7 +600,8 @@ class MembersComeAndGoTest {
         }
         asked.incrementAndGet();
         int host = (int) (asked.get() % cluster.hosts());
-        cluster.onMember(host, member -> member(host).propose(1L).thenRun(acknowledged::incrementAndGet));
+        cluster.onMember(
+                host, "Raft.propose/1", member -> member(host).propose(1L).thenRun(acknowledged::incrementAndGet));
         cluster.after(Duration.ofMillis(2), () -> load(asked, acknowledged, times - 1));
     }
 }

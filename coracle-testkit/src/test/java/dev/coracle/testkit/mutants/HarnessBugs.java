@@ -13,6 +13,7 @@ final class HarnessBugs {
     private static final String WHO = "ids and directories";
     private static final String COME_AND_GO = "members come and go";
     private static final String COPIED = "directories that were copied";
+    private static final String SERVES = "a healthy majority serves";
     private static final String ENDS = "everything ends";
 
     /** Each is found; the report of {@link HarnessBugsTest} says after how many seeds. */
@@ -306,6 +307,54 @@ final class HarnessBugs {
                     "Join.java",
                     "ConfChangeType.ADD_LEARNER_NODE,",
                     "ConfChangeType.ADD_NODE,"),
+            new Mutant(
+                    "a request for a snapshot joins one that was pinned earlier",
+                    KEPT,
+                    "node/SnapshotCycle.java",
+                    "request.leastIndex = commit;",
+                    "request.leastIndex = 0;"),
+            new Mutant(
+                    "recovery trusts a commit index that is two changes behind",
+                    KEPT,
+                    "node/Recovery.java",
+                    "proven = lastChange;",
+                    "proven = stored;"),
+            new Mutant(
+                    "an Error of a query stops the member",
+                    SERVES,
+                    "ApplicationCode.java",
+                    "return code.apply(argument);\n        } catch (Throwable thrown) {",
+                    "return code.apply(argument);\n        } catch (RuntimeException thrown) {"),
+            new Mutant(
+                    "a learner is promoted whatever it has stored",
+                    COME_AND_GO,
+                    "MajorityCheck.java",
+                    "if (!laggingLearners.isEmpty()) {",
+                    "if (laggingLearners.size() < 0) {"),
+            new Mutant(
+                    "a client's requests name no cluster",
+                    WHO,
+                    "ClientTarget.java",
+                    "caller, found.clusterId(), found.address(), task.kind(),",
+                    "caller, 0, found.address(), task.kind(),"),
+            new Mutant(
+                    "a check's refusal lifts the doubt of an earlier try",
+                    ONCE,
+                    "Attempt.java",
+                    "earlier == null || refusedQuery ||",
+                    "earlier == null || failure.kind() == Failure.Kind.COMMAND_REFUSED ||"),
+            new Mutant(
+                    "a founder that is listed alone derives the same cluster id again",
+                    WHO,
+                    "DirectorySetup.java",
+                    "first.size() == 1 ? ClusterIds.founded(",
+                    "first.isEmpty() ? ClusterIds.founded("),
+            new Mutant(
+                    "a leader stays although its state machine hangs",
+                    SERVES,
+                    "node/Loop.java",
+                    "fault == null ? commitWatch.fault() : fault",
+                    "commitWatch.fault()"),
             new Mutant(
                     "an older copy of a directory is let in",
                     COPIED,

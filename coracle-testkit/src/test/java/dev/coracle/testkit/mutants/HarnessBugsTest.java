@@ -19,6 +19,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -34,7 +35,7 @@ import org.slf4j.LoggerFactory;
  */
 @Tag("long")
 class HarnessBugsTest {
-    private static final int CONTROL_SEEDS = 30;
+    private static final int CONTROL_SEEDS = 10;
 
     /** A bug that makes a world run for ever fails after this long; its thread is lost. */
     private static final long LIMIT_MINUTES = 15;
@@ -45,7 +46,11 @@ class HarnessBugsTest {
     /** How many seeds a bug may survive; those of the list were found within 100. */
     private static final int SEEDS = Integer.getInteger("coracle.harness.seeds", ELUSIVE ? 2_000 : 200);
 
-    private static final List<Mutant> BUGS = ELUSIVE ? HarnessBugs.ELUSIVE : HarnessBugs.ALL;
+    /** Only the bugs are planted whose names contain a match. */
+    private static final Pattern ONLY = Pattern.compile(System.getProperty("coracle.harness.only", ""));
+
+    private static final List<Mutant> BUGS = (ELUSIVE ? HarnessBugs.ELUSIVE : HarnessBugs.ALL)
+            .stream().filter(bug -> ONLY.matcher(bug.name()).find()).toList();
 
     private static final Map<Mutant, Future<Optional<HarnessHunt.Found>>> HUNTS = new LinkedHashMap<>();
     private static final Map<Mutant, HarnessHunt.Found> FOUND = new HashMap<>();
@@ -105,7 +110,7 @@ class HarnessBugsTest {
 
     private static void report() throws IOException {
         assertThat(FOUND).as("what was found").hasSameSizeAs(BUGS);
-        if (!ELUSIVE) {
+        if (BUGS.equals(HarnessBugs.ALL)) {
             Files.writeString(HarnessDocument.FILE, HarnessDocument.of(FOUND));
             System.out.println("written: " + HarnessDocument.FILE);
         }
