@@ -227,7 +227,8 @@ final class ClientTarget {
                                 if (!route.cluster().accept(answer) || !hasSameLeader(answer)) {
                                     retire();
                                 }
-                            } else if (Calls.is(CallException.Kind.OVERLOADED, trouble)) {
+                            } else if (stalledTicks == 0 && Calls.is(CallException.Kind.OVERLOADED, trouble)) {
+                                // With stalled calls, the refusal may come from this client's own limit instead.
                                 heard();
                             }
                         },

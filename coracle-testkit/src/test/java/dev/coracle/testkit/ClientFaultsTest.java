@@ -2,13 +2,17 @@ package dev.coracle.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.Caller;
 import dev.coracle.ClientSession;
 import dev.coracle.ClusterClient;
 import dev.coracle.Codec;
 import dev.coracle.Member;
+import dev.coracle.Network;
 import dev.coracle.RaftClient;
 import dev.coracle.StateMachine;
 import dev.coracle.World;
+import dev.coracle.transport.grpc.CallException;
+import io.grpc.ChannelCredentials;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -16,6 +20,8 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -139,6 +145,51 @@ class ClientFaultsTest {
         assertSucceedsSoon(session.propose("two"));
         cluster.run(SECOND);
         assertSucceedsSoon(idle.propose("three"));
+    }
+
+    /** Like the real transport, refuses a call while too many are open. */
+    private record LimitedCaller(Caller caller, Semaphore places) implements Caller, World.Networks {
+        @Override
+        public CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout) {
+            if (!places.tryAcquire()) {
+                return CompletableFuture.failedFuture(
+                        new CallException(CallException.Kind.OVERLOADED, false, "too many open calls"));
+            }
+            return caller.call(address, kind, request, timeout).whenComplete((answer, trouble) -> places.release());
+        }
+
+        @Override
+        public Caller caller(ChannelCredentials credentials) {
+            return this;
+        }
+
+        @Override
+        public Network bind(World.Binding binding) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public void close() {
+            caller.close();
+        }
+    }
+
+    @Test
+    void aClientWithoutRoomForPingsLeavesAFrozenLeader() {
+        int places = 8;
+        World world = clientWorld();
+        LimitedCaller limited = new LimitedCaller(world.networks().caller(null), new Semaphore(places));
+        RaftClient<String, String> client = RaftClient.builder(Codec.utf8(), Codec.utf8())
+                .addresses(addressesFrom(leader))
+                .open(new World(world.clock(), world.disk(), world.random(), world.threads(), limited));
+        client.propose("one").join();
+        cluster.pause(leader, LONG);
+        List<CompletableFuture<String>> repeated = Stream.generate(() -> client.propose("two", SECOND.multipliedBy(2))
+                        .exceptionallyCompose(timedOut -> client.propose("two")))
+                .limit(places)
+                .toList();
+        cluster.run(SECOND.multipliedBy(4));
+        assertThat(repeated).anySatisfy(request -> assertThat(request).isCompleted());
     }
 
     @Test
