@@ -120,6 +120,22 @@ final class Attempt<T extends @Nullable Object> implements SessionReply<T>, Over
         }
     }
 
+    /** Keeps the deadline while the result codec runs, until the returned reply is called. A late call is ignored. */
+    Reply<T> watched() {
+        route.overruns().enter(this);
+        return LeaderTask.<T>reply(
+                result -> {
+                    if (route.overruns().exit(this)) {
+                        done(result);
+                    }
+                },
+                failure -> {
+                    if (route.overruns().exit(this)) {
+                        failed(failure);
+                    }
+                });
+    }
+
     @Override
     public void overran() {
         end(new Failure(Failure.Kind.TIMED_OUT, RawNode.NONE, "the codec has not decoded the result in time"), false);

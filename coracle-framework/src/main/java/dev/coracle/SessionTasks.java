@@ -67,19 +67,20 @@ final class SessionTasks {
                     reply.failed(failure);
                 }
             } else if (outcome instanceof Sessions.Outcome.Remembered remembered) {
-                R result;
-                try {
-                    result = ApplicationCode.call(results::decode, remembered.result());
-                } catch (ApplicationCode.FailedException e) {
-                    reply.failed(new Failure(
-                            Failure.Kind.RESULT_GONE,
-                            RawNode.NONE,
-                            "the command was applied, once, and its result cannot be decoded: " + e.getMessage()));
-                    return;
-                }
-                reply.done(result);
+                decode(remembered.result(), reply instanceof Attempt<R> own ? own.watched() : reply);
             } else {
                 throw Check.unreachable("an outcome of a command in a session that nobody knows");
+            }
+        }
+
+        private void decode(byte[] remembered, Reply<R> reply) {
+            try {
+                reply.done(ApplicationCode.call(results::decode, remembered));
+            } catch (ApplicationCode.FailedException e) {
+                reply.failed(new Failure(
+                        Failure.Kind.RESULT_GONE,
+                        RawNode.NONE,
+                        "the command was applied, once, and its result cannot be decoded: " + e.getMessage()));
             }
         }
     }

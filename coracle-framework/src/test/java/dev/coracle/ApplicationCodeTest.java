@@ -237,6 +237,29 @@ class ApplicationCodeTest {
     }
 
     @Test
+    void aCodecThatHangsOnARememberedResultEndsAtTheDeadline() throws Exception {
+        var raft = Raft.builder(new Echo(), Codec.utf8(), Codec.<String>of(Codec.utf8()::encode, this::hang))
+                .raftAddress("127.0.0.1:0")
+                .inMemory()
+                .requestTimeout(Cluster.PATIENCE)
+                .start();
+        opened.add(raft);
+        ClientSession<String, String> session = raft.openSession().get();
+        session.propose("x").get();
+        // The later ones wait behind the one that hangs.
+        List<CompletableFuture<String>> repeated = new ArrayList<>();
+        for (int i = 0; i < 20; i++) {
+            repeated.add(raft.session(session.id(), 1).propose("x", SHORT));
+        }
+        for (CompletableFuture<String> request : repeated) {
+            Cluster.until("the request ends", request::isDone);
+            assertThat(failure(request).certainty()).isEqualTo(UNKNOWN);
+        }
+        gate.release(repeated.size());
+        assertThat(session.propose("y").get()).isEqualTo("y");
+    }
+
+    @Test
     void aBusyExecutorDelaysOnlyCallbacks() throws Exception {
         BlockingQueue<Runnable> held = new LinkedBlockingQueue<>();
         var raft = member(builder -> builder.callbackExecutor(held::add));
