@@ -35,9 +35,8 @@ final class BackupReceiver extends InputStream {
     static void receive(OperatorCalls calls, OutputStream out) throws IOException {
         Session session = await(calls.atAnyMember(member -> begin(calls, member)));
         if (session.member.list().isFromOlderMember()) {
-            // An older member catches up with the leader, but may then hand out a snapshot that it began earlier. Its
-            // next
-            // snapshot begins after that one, and it hands that out only when the first has been read to its end.
+            // An older member catches up with the leader, but may then hand out a snapshot that it began earlier.
+            // Its next snapshot begins after that one, and is handed out once the first has been read to its end.
             new BackupReceiver(calls, session).transferTo(OutputStream.nullOutputStream());
             Answer member = session.member;
             session = await(calls.run(OperatorCalls.LONGEST_SNAPSHOT, () -> begin(calls, member)));

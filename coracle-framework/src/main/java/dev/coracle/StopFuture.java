@@ -12,9 +12,8 @@ import java.util.function.Supplier;
 final class StopFuture extends Promise<StopReason> {
     StopFuture(Answers answers) {
         super(answers);
-        // The JVM links the code that completes a future at its first use, which takes memory. A member that runs out
-        // of
-        // memory must still be able to report its end.
+        // The JVM links the code that completes a future at its first use, which takes memory. A member that runs
+        // out of memory must still be able to report its end.
         Promise<Boolean> first = answers.newPromise();
         var unused = first.thenAccept(done -> {});
         first.complete(true);

@@ -93,8 +93,7 @@ final class PeerService {
         if (config.dialect == Dialect.RAFT_RS) {
             return Verdict.refused(RefusalCode.DIALECT, "this cluster speaks raftify's protocol");
         }
-        // Before the receiver: a member that was removed while it was down may find others where it looks for those it
-        // knew.
+        // Before the receiver: a member that was removed while it was down may find others at the old addresses.
         Verdict verdict = removedVerdictOf(handshake.node());
         if (!verdict.isAccepted()) {
             return verdict;
