@@ -28,7 +28,11 @@ final class CommitWatch {
     /** The voters that have answered since the wait became suspicious. */
     private final Set<Long> heard = new TreeSet<>();
 
+    /** The voters to which a snapshot failed during this wait. Further attempts do not count as progress. */
+    private final Set<Long> failedReceivers = new TreeSet<>();
+
     private boolean stuck;
+    private boolean hasSuccessor;
 
     CommitWatch(NodeConfig config, RawNode raw, Standing standing, StoredLog log) {
         this.id = config.id;
@@ -43,6 +47,7 @@ final class CommitWatch {
         if (!standing.leads() || raw.committed() >= awaited) {
             awaited = standing.leads() ? log.lastIndex() : 0;
             waitedTicks = 0;
+            failedReceivers.clear();
         } else if (++waitedTicks > electionTicks) {
             examineVoters();
         }
@@ -51,11 +56,15 @@ final class CommitWatch {
         }
     }
 
+    void snapshotFailed(long receiver) {
+        failedReceivers.add(receiver);
+    }
+
     private void examineVoters() {
         long sum = 0;
         boolean sendsSnapshot = false;
-        boolean hasSuccessor = false;
         boolean missesVoter = false;
+        hasSuccessor = false;
         for (Status.PeerProgress peer : raw.status().progress()) {
             if (peer.id() == id || peer.learner()) {
                 continue;
@@ -64,7 +73,8 @@ final class CommitWatch {
                 heard.add(peer.id());
             }
             sum += Math.min(peer.match(), awaited);
-            sendsSnapshot |= peer.pendingSnapshot() > 0 && heard.contains(peer.id());
+            sendsSnapshot |=
+                    peer.pendingSnapshot() > 0 && heard.contains(peer.id()) && !failedReceivers.contains(peer.id());
             hasSuccessor |= peer.match() >= awaited;
             missesVoter |= !heard.contains(peer.id());
         }
@@ -73,12 +83,17 @@ final class CommitWatch {
             stored = sum;
             waitedTicks = electionTicks;
         }
-        stuck = hasSuccessor && missesVoter && waitedTicks > Health.HANG_TIMEOUTS * electionTicks;
+        stuck = missesVoter && waitedTicks > Health.HANG_TIMEOUTS * electionTicks;
+    }
+
+    /** Tells whether commits have stopped, nobody catches up, and a voter is out of reach. */
+    boolean isStuck() {
+        return stuck;
     }
 
     /** Why another voter should try to lead, or null. */
     @Nullable
     String fault() {
-        return stuck ? "too few of the voters that it reaches store its entries" : null;
+        return stuck && hasSuccessor ? "too few of the voters that it reaches store its entries" : null;
     }
 }

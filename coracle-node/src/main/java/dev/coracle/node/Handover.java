@@ -170,6 +170,19 @@ final class Handover {
     }
 
     /**
+     * Steps down because the applier hangs and commits have stopped. The voters in reach may need a new snapshot, which this node
+     * cannot take, so they cannot accept an offer. A leader that is merely slow still commits, and stays.
+     */
+    void leaveHangingApplier() {
+        if (raw.leader() == id) {
+            LOGGER.warn(
+                    "node {} steps down: its state machine hangs, and too few voters store its entries",
+                    Long.toUnsignedString(id));
+            abdicate();
+        }
+    }
+
+    /**
      * Offers leadership to one voter after the other while this leader has a fault; each has an election timeout to take it.
      * If all decline, this node stays: an election would bring no better leader.
      *

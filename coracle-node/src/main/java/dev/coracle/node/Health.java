@@ -65,7 +65,7 @@ final class Health {
         }
     }
 
-    private boolean applierHangs() {
+    boolean applierHangs() {
         return stalledTicks > HANG_TIMEOUTS * electionTicks;
     }
 

@@ -402,6 +402,9 @@ final class Loop extends NodeAgent {
         writes.addPostponed();
         handover.check();
         handover.leaveHangingDisk();
+        if (health.applierHangs() && commitWatch.isStuck()) {
+            handover.leaveHangingApplier();
+        }
         String fault = health.fault();
         handover.offerLeadership(fault == null ? commitWatch.fault() : fault);
         reads.dropEnded();
@@ -430,6 +433,7 @@ final class Loop extends NodeAgent {
                 observer.onSnapshotSent(status.from(), status.reject());
                 if (status.reject()) {
                     snapshots.suspect(turnNanos);
+                    commitWatch.snapshotFailed(status.from());
                 }
             } else {
                 raw.reportUnreachable(report.from());
@@ -442,8 +446,7 @@ final class Loop extends NodeAgent {
                 break;
             }
             count++;
-            // An append is lost then, as any may be: what is behind it, such as heartbeats, shall not wait for the
-            // disk.
+            // Dropping an append is safe, and keeps the heartbeats behind it from waiting for the disk.
             boolean lost = message instanceof Message.Append && !writes.hasRoomForEntries();
             if (!lost
                     && !proposesWhatSomeIgnore(message)

@@ -52,8 +52,7 @@ final class OutstandingWrites {
         this.state = recovered;
         this.stateDurable = !recovered.isEmpty();
         this.durableCommit = storedCommit;
-        // A commit index that recovery has raised must reach the disk before a snapshot or a configuration relies on
-        // it.
+        // A commit index raised by recovery must be durable before a snapshot or a configuration relies on it.
         this.postponed = recovered.commit() > storedCommit ? recovered : null;
         this.writes = channels.writes();
         this.written = channels.written();

@@ -35,8 +35,7 @@ final class Recovery {
             hardState = new HardState(1, config.firstLeader, 0);
         }
         if (hardState.isEmpty() && found.snapshot().index() == 0) {
-            // Nothing was ever synced, since the first write ends with a term; whatever is there was promised to
-            // nobody.
+            // The first write ends with a term, so nothing was ever synced or acknowledged.
             found = new LogStore.Recovered(
                     hardState, found.snapshot(), List.of(found.terms().get(0)), 0);
         }

@@ -11,6 +11,7 @@ import dev.coracle.raft.ConfChangeTransition;
 import dev.coracle.raft.ConfChangeType;
 import dev.coracle.raft.ConfChangeV2;
 import dev.coracle.raft.ConfState;
+import dev.coracle.raft.SnapshotMetadata;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -97,6 +98,46 @@ class HealthyMajorityTest {
         nodes.cluster.network().cutLink(nodes.first, nodes.others.get(2));
 
         nodes.writeWithin(10);
+    }
+
+    @Test
+    void aHangingLeaderThatCannotReplaceItsSnapshotStepsDown() {
+        Nodes nodes = new Nodes(1, 3, config -> config.catchUpEntries(0));
+        nodes.cluster.crash(nodes.others.get(0));
+        nodes.writeWithin(1);
+        SnapshotMetadata lost = nodes.await(nodes.snapshot(nodes.first)).result();
+        nodes.cluster.snapshots(nodes.first).purge(0, lost.id(), 0);
+        Fault.APPLY_HANGS.hit(nodes, nodes.first);
+        nodes.cluster.restart(nodes.others.get(0));
+        nodes.cluster.network().cutLink(nodes.first, nodes.others.get(1));
+
+        nodes.writeWithin(10);
+    }
+
+    @Test
+    void aLeaderWhoseQuorumRestsOnAVoterWithoutRoomForASnapshotHandsOver() {
+        Nodes nodes = new Nodes(1, 5, config -> config.catchUpEntries(0));
+        long full = nodes.others.get(0);
+        nodes.cluster.crash(full);
+        nodes.writeWithin(1);
+        nodes.await(nodes.snapshot(nodes.first));
+        nodes.cluster.snapshots(full).setFull(true);
+        nodes.cluster.restart(full);
+        nodes.others.subList(1, 3).forEach(id -> nodes.cluster.network().cutLink(nodes.first, id));
+
+        nodes.writeWithin(10);
+    }
+
+    @Test
+    void aSlowLeaderThatCommitsStaysWhileAVoterIsDown() {
+        Nodes nodes = new Nodes(3);
+        long term = nodes.term();
+        nodes.cluster.ids().forEach(id -> nodes.cluster.stallApplier(id, 20 * Nodes.TIMEOUT));
+        nodes.cluster.crash(nodes.others.get(0));
+
+        nodes.writeWithin(25);
+
+        assertThat(nodes.term()).isEqualTo(term);
     }
 
     @ParameterizedTest
