@@ -98,7 +98,6 @@ final class Engine<C, R extends @Nullable Object, S extends StateMachine<C, R>>
         this.world = world;
         this.directory = directory;
         this.machine = new MachineUse<>(settings.machine, settings.applied);
-        this.secondCluster = new SecondCluster(settings, directory, world.clock(), this::wasAlwaysAlone, this::stop);
         this.requests = new MemberRequests(this, world.disk());
         this.answers = new Answers(world.threads(), settings.callbackExecutor);
         this.stoppedForApplication = new StopFuture(answers);
@@ -106,6 +105,8 @@ final class Engine<C, R extends @Nullable Object, S extends StateMachine<C, R>>
                 world.threads().worker("coracle-timer-" + directory.path().getFileName(), this::onFailure));
         this.worker =
                 world.threads().worker("coracle-worker-" + directory.path().getFileName(), this::onFailure);
+        this.secondCluster = new SecondCluster(
+                settings, directory, world.clock(), worker, this::hasReplayed, this::wasAlwaysAlone, this::stop);
         this.snapshotRequests =
                 new SnapshotRequests(this::local, this::members, route, settings.requestTimeout, electionNanos());
         World.Worker backupWorker =
@@ -517,9 +518,8 @@ final class Engine<C, R extends @Nullable Object, S extends StateMachine<C, R>>
     }
 
     private boolean wasAlwaysAlone() {
-        boolean replayed = hasReplayed();
         MemberTable table = replica.membership().table();
-        return replayed && table.members().size() <= 1 && table.removed().isEmpty();
+        return table.members().size() <= 1 && table.removed().isEmpty();
     }
 
     private void persist() {
@@ -764,8 +764,7 @@ final class Engine<C, R extends @Nullable Object, S extends StateMachine<C, R>>
             stopped.complete(why);
             listeners.changed();
         } finally {
-            // Last, since callbacks may block. On this thread, since handing them over takes memory, and there may be
-            // none.
+            // Last, since callbacks may block. On this thread, since there may be no memory to hand them over.
             stoppedForApplication.settle();
         }
     }

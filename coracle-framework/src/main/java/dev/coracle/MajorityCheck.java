@@ -245,7 +245,7 @@ final class MajorityCheck {
         return members.isEmpty()
                 ? null
                 : describe(members, status) + ", and " + WAITS_FOR_OTHERS
-                        + ": start or repair what lags, or remove it if" + " it does not come back";
+                        + ": start or repair what lags, or remove it if it does not come back";
     }
 
     /** Names no index, so that the text stays the same while the reason does. */

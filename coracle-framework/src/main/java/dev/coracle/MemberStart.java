@@ -112,8 +112,7 @@ final class MemberStart<C, R extends @Nullable Object, S extends StateMachine<C,
             return settings.advertiseAddress;
         }
         if (settings.mode instanceof Settings.Mode.Listed listed) {
-            // A list that all members share says where this one is, whatever it listens on: now, and not at later
-            // starts.
+            // The list that all members share gives the address, whatever this member listens on.
             for (Member member : listed.members()) {
                 if (member.id() == file.id()) {
                     return member.address();

@@ -47,8 +47,7 @@ final class NativeMembership implements MembershipProtocol {
         for (boolean learner : new boolean[] {false, true}) {
             for (Member first : file.firstMembers()) {
                 if ((first.role() == Member.Role.LEARNER) == learner) {
-                    // Every first member must write the same: where there are several, none knows the others'
-                    // directories.
+                    // All first members must write the same entry, and none knows the others' directories.
                     MemberTable.Known known = alone
                             ? new MemberTable.Known(file.address(), file.incarnation())
                             : new MemberTable.Known(first.address(), 0);

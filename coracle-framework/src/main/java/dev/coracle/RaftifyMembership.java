@@ -62,8 +62,7 @@ final class RaftifyMembership implements MembershipProtocol {
     @Override
     public void configure(NodeConfig.Builder config, ClusterFile file) {
         // raftify's nodes check no quorum unless they are told to. One that has fallen behind asks for votes in ever
-        // higher
-        // terms then; members that refuse it for the sake of their leader would shut it out for good.
+        // higher terms then; members that refuse it for the sake of their leader would shut it out for good.
         config.initialConfiguration(rules.initialConfiguration(file))
                 .checkQuorum(false)
                 .shareCommit(true);

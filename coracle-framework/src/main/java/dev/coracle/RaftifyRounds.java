@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * Asks one address after the other by raftify's service, whoever answers it, round after round until one gives what is
  * wanted or the time is up. raftify's nodes drop requests while they know no leader, or wait for another change, so what
  * fails may well succeed later; only a rejection is the end.
+ *
+ * <p>Unlike {@link StaggeredCalls}, it waits for each call to end: all addresses lead to one leader, where two requests for the
+ * same change would compete.
  */
 final class RaftifyRounds<A> {
     /** Asks one node. */

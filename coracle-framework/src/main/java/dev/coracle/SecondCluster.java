@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -24,29 +25,36 @@ import org.slf4j.LoggerFactory;
 final class SecondCluster {
     private static final Logger LOG = LoggerFactory.getLogger(Raft.class);
     private static final int MOST_CLUSTERS = 10;
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private final Settings<?, ?, ?> settings;
     private final DataDirectory directory;
     private final Clock clock;
+    private final World.Worker worker;
+    private final BooleanSupplier replayed;
     private final BooleanSupplier alwaysAlone;
     private final Consumer<StopReason> stop;
 
     /** By the other cluster's id. */
     private final Map<Long, String> warnings = Collections.synchronizedMap(new LinkedHashMap<>());
 
-    /**
-     * @param alwaysAlone whether the cluster never had another member; false while the log is replayed, which delays the
-     *     decision until the other cluster calls again
-     */
+    /** Whether a call waits for the end of the replay. One is enough to stop this member. Confined to the worker. */
+    private boolean callWaits;
+
+    /** @param alwaysAlone whether the cluster never had another member; valid once the log is {@code replayed} */
     SecondCluster(
             Settings<?, ?, ?> settings,
             DataDirectory directory,
             Clock clock,
+            World.Worker worker,
+            BooleanSupplier replayed,
             BooleanSupplier alwaysAlone,
             Consumer<StopReason> stop) {
         this.settings = settings;
         this.directory = directory;
         this.clock = clock;
+        this.worker = worker;
+        this.replayed = replayed;
         this.alwaysAlone = alwaysAlone;
         this.stop = stop;
     }
@@ -91,7 +99,10 @@ final class SecondCluster {
         String text = Member.nameOf(caller.node()) + " of another cluster, at " + caller.address()
                 + ", takes this member, " + Member.nameOf(file.id()) + " at " + file.address()
                 + ", for one of its own. ";
-        if (isLoneFounder(file) && mayBeFirstCluster(caller, file)) {
+        boolean suspected = isFounderHere(file) && mayBeFirstCluster(caller, file);
+        if (suspected && !replayed.getAsBoolean()) {
+            judgeLater(caller);
+        } else if (suspected && alwaysAlone.getAsBoolean()) {
             stop(text, Long.toHexString(caller.clusterId()));
         } else if (!warnings.containsKey(caller.clusterId()) && warnings.size() < MOST_CLUSTERS) {
             String warning = text
@@ -104,6 +115,19 @@ final class SecondCluster {
         }
     }
 
+    /** Keeps a call until the log shows whether anybody has joined: the other cluster may not call again. */
+    private void judgeLater(Handshake caller) {
+        if (!callWaits) {
+            callWaits = true;
+            worker.schedule(
+                    () -> {
+                        callWaits = false;
+                        calledBy(caller);
+                    },
+                    POLL_NANOS);
+        }
+    }
+
     /** A founder had another id if it began with a backup, or had joined its companions after an earlier loss. */
     private boolean mayMeanThisMember(Handshake caller, ClusterFile file) {
         return caller.receiver() == file.id()
@@ -112,13 +136,12 @@ final class SecondCluster {
                                 || settings.namedAddresses().contains(caller.address())));
     }
 
-    /** Tells whether this member began its cluster at its present address, and nobody has joined since. */
-    private boolean isLoneFounder(ClusterFile file) {
+    /** Tells whether this member began its cluster at its present address. */
+    private boolean isFounderHere(ClusterFile file) {
         return directory.isFounder()
                 && file.firstMembers().stream()
                         .map(Member::address)
-                        .anyMatch(first -> first.equals(settings.raftAddress) || first.equals(file.address()))
-                && alwaysAlone.getAsBoolean();
+                        .anyMatch(first -> first.equals(settings.raftAddress) || first.equals(file.address()));
     }
 
     /** Released versions send no name, so theirs may be the same. */

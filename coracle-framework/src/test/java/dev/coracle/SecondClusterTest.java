@@ -4,12 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import dev.coracle.transport.grpc.Handshake;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -109,6 +112,32 @@ class SecondClusterTest {
         cluster.stop("a");
         cluster.start("b");
         requireOnlyWarned("a", asEver);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aSingleCallDuringTheReplayIsJudgedAfterIt(boolean alone) throws Exception {
+        Engine<?, ?, ?> engine = cluster.start("a").engine();
+        AtomicBoolean replayed = new AtomicBoolean();
+        CompletableFuture<StopReason> stopped = new CompletableFuture<>();
+        SecondCluster check = new SecondCluster(
+                engine.settings(),
+                engine.directory(),
+                engine.clock(),
+                engine.worker(),
+                replayed::get,
+                () -> alone || !replayed.get(),
+                stopped::complete);
+
+        engine.worker().execute(() -> {
+            check.calledBy(new Handshake(Handshake.VERSION, 7, 0, 2, 1, engine.id(), "127.0.0.1:1"));
+            replayed.set(true);
+        });
+
+        Cluster.until(
+                "the call is judged",
+                () -> stopped.isDone() || !check.warnings().isEmpty());
+        assertThat(stopped.isDone()).isEqualTo(alone);
     }
 
     @Test

@@ -97,10 +97,10 @@ import org.slf4j.LoggerFactory;
  * what is destroyed: beside a value in the path, as the body of {@code DELETE}, and as the query of {@code /leave}. {@code
  * ?_=NUMBER} is ignored there, too.
  *
- * <p>A refusal has a text that says why: 400 for a request that breaks a rule;
- * 404 for a key without a value; 405 with the methods that are
- * served; 409 for what does not fit the member's state, also for a value when the state is at its limit; 413 for a value above the limit; 503 when it cannot be served now
- * or it is not known whether it was done, with the leader's address on a second line where it is known.
+ * <p>A refusal has a text that says why: 400 for a request that breaks a rule; 404 for a key without a value; 405 with the
+ * methods that are served; 409 for what does not fit the member's state, also for a value when the state is at its limit;
+ * 413 for a value above the limit; 503 when it cannot be served now or it is not known whether it was done, with the
+ * leader's address on a second line where it is known.
  *
  * <p>Connections, requests under way, threads and the length of a URL are bounded. Beyond the bound of requests the answer
  * is 503; beyond that of connections the system's queue keeps them waiting.
@@ -221,8 +221,7 @@ final class WebApi implements AutoCloseable {
         http.setRequestHeaderSize(MAX_HEADER_BYTES);
         http.setSendServerVersion(false);
         // Any text is a value, "..", "%2F" and ";" too. What Jetty guards against is confusion about which file or
-        // which
-        // context is meant: there are none here, and routes are matched on the path as it was sent.
+        // which context is meant: there are none here, and routes are matched on the path as it was sent.
         http.setUriCompliance(UriCompliance.UNSAFE);
     }
 
