@@ -83,7 +83,11 @@ final class CommitWatch {
             stored = sum;
             waitedTicks = electionTicks;
         }
-        stuck = missesVoter && waitedTicks > Health.HANG_TIMEOUTS * electionTicks;
+        if (!missesVoter) {
+            // All have answered. Listen again, since one may fall silent later in this wait.
+            waitedTicks = Math.min(waitedTicks, 2 * electionTicks);
+        }
+        stuck = waitedTicks > Health.HANG_TIMEOUTS * electionTicks;
     }
 
     /** Tells whether commits have stopped, nobody catches up, and a voter is out of reach. */

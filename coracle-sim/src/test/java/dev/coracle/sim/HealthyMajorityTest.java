@@ -101,6 +101,20 @@ class HealthyMajorityTest {
     }
 
     @Test
+    void aLeaderThatLosesVotersLongAfterItsLastCommitHandsOver() {
+        Nodes nodes = new Nodes(5);
+        nodes.others.subList(0, 3).forEach(id -> Fault.DISK_HANGS.hit(nodes, id));
+        nodes.propose(nodes.first);
+        nodes.run(5);
+        for (long id : nodes.others.subList(1, 3)) {
+            nodes.cluster.network().cutLink(id, nodes.first);
+            nodes.cluster.stallDisk(id, 0);
+        }
+
+        nodes.writeWithin(10);
+    }
+
+    @Test
     void aHangingLeaderThatCannotReplaceItsSnapshotStepsDown() {
         Nodes nodes = new Nodes(1, 3, config -> config.catchUpEntries(0));
         nodes.cluster.crash(nodes.others.get(0));
