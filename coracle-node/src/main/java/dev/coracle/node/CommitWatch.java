@@ -1,7 +1,10 @@
 package dev.coracle.node;
 
+import dev.coracle.raft.Entry;
+import dev.coracle.raft.EntryType;
 import dev.coracle.raft.RawNode;
 import dev.coracle.raft.Status;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +56,13 @@ final class CommitWatch {
         }
         if (waitedTicks <= 2 * electionTicks) {
             heard.clear();
+        }
+    }
+
+    /** Appends an empty entry unless one is awaited. A leader with a full disk takes no proposals that would test its quorum. */
+    void probe() {
+        if (raw.leader() == id && raw.committed() >= log.lastIndex()) {
+            raw.propose(List.of(new Entry(0, 0, EntryType.NORMAL, null)));
         }
     }
 

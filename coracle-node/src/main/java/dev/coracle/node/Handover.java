@@ -170,14 +170,13 @@ final class Handover {
     }
 
     /**
-     * Steps down because the applier hangs and commits have stopped. The voters in reach may need a new snapshot, which this node
+     * Steps down because this node has a fault and commits have stopped. The voters in reach may need a new snapshot, which this node
      * cannot take, so they cannot accept an offer. A leader that is merely slow still commits, and stays.
      */
-    void leaveHangingApplier() {
+    void leaveWithoutSuccessor(String fault) {
         if (raw.leader() == id) {
             LOGGER.warn(
-                    "node {} steps down: its state machine hangs, and too few voters store its entries",
-                    Long.toUnsignedString(id));
+                    "node {} steps down: {}, and too few voters store its entries", Long.toUnsignedString(id), fault);
             abdicate();
         }
     }

@@ -65,7 +65,7 @@ final class Health {
         }
     }
 
-    boolean applierHangs() {
+    private boolean applierHangs() {
         return stalledTicks > HANG_TIMEOUTS * electionTicks;
     }
 

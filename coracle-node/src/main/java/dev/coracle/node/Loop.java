@@ -336,6 +336,9 @@ final class Loop extends NodeAgent {
             endSnapshot(null, snapshot);
         } else {
             snapshots.checkFailed();
+            if (!store.hasSpace()) {
+                commitWatch.probe();
+            }
         }
         return 1;
     }
@@ -402,10 +405,11 @@ final class Loop extends NodeAgent {
         writes.addPostponed();
         handover.check();
         handover.leaveHangingDisk();
-        if (health.applierHangs() && commitWatch.isStuck()) {
-            handover.leaveHangingApplier();
-        }
+
         String fault = health.fault();
+        if (fault != null && commitWatch.isStuck()) {
+            handover.leaveWithoutSuccessor(fault);
+        }
         handover.offerLeadership(fault == null ? commitWatch.fault() : fault);
         reads.dropEnded();
         return due;

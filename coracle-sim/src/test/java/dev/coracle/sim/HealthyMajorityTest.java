@@ -114,14 +114,16 @@ class HealthyMajorityTest {
         nodes.writeWithin(10);
     }
 
-    @Test
-    void aHangingLeaderThatCannotReplaceItsSnapshotStepsDown() {
+    @ParameterizedTest
+    @EnumSource(names = {"APPLY_HANGS", "DISK_FULL"})
+    void aLeaderThatCannotReplaceItsSnapshotStepsDown(Fault fault) {
         Nodes nodes = new Nodes(1, 3, config -> config.catchUpEntries(0));
         nodes.cluster.crash(nodes.others.get(0));
         nodes.writeWithin(1);
         SnapshotMetadata lost = nodes.await(nodes.snapshot(nodes.first)).result();
         nodes.cluster.snapshots(nodes.first).purge(0, lost.id(), 0);
-        Fault.APPLY_HANGS.hit(nodes, nodes.first);
+        nodes.cluster.snapshots(nodes.first).setFull(fault == Fault.DISK_FULL);
+        fault.hit(nodes, nodes.first);
         nodes.cluster.restart(nodes.others.get(0));
         nodes.cluster.network().cutLink(nodes.first, nodes.others.get(1));
 
