@@ -171,7 +171,7 @@ final class Attempt<T extends @Nullable Object> implements SessionReply<T>, Over
                 && failure.leader() != RawNode.NONE
                 && route.knowsLeader(failure.leader())
                 && pauseNanos <= 4 * FIRST_PAUSE_NANOS;
-        parked.set(true);
+
         route.park(this, elsewhere ? 0 : pause);
     }
 
@@ -190,6 +190,11 @@ final class Attempt<T extends @Nullable Object> implements SessionReply<T>, Over
 
     private boolean hasTryEnded() {
         return route.nanoTime() - tryDeadlineNanos >= 0;
+    }
+
+    /** Lets {@link #wake} and {@link #stop} take it. */
+    void markParked() {
+        parked.set(true);
     }
 
     /** Tries again, unless somebody else has woken it already. */

@@ -50,6 +50,8 @@ abstract class Route {
     /** Keeps an attempt for a while, or until there is another leader. */
     final void park(Attempt<?> attempt, long pauseNanos) {
         parked.put(attempt.number(), attempt);
+        // Only now: an earlier timer that woke it before the entry was there would leave that entry behind.
+        attempt.markParked();
         schedule(attempt::wake, pauseNanos);
         if (hasStopped()) {
             // The worker may have ended, and those that were parked have been answered, before this one was.

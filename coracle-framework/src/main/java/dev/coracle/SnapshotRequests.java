@@ -62,7 +62,8 @@ final class SnapshotRequests {
             reply.failed(route.notRunning());
             return;
         }
-        local.node().read(within(patienceNanos, deadlineNanos), new Reply<>() {
+        long untilNanos = within(patienceNanos, deadlineNanos);
+        local.node().read(untilNanos, new Reply<>() {
             @Override
             public void done(Long index) {
                 local.node().snapshot(deadlineNanos, reply);
@@ -70,7 +71,8 @@ final class SnapshotRequests {
 
             @Override
             public void failed(Failure failure) {
-                if (failure.kind() == Failure.Kind.STOPPED) {
+                // A read that is refused at once, as under overload, says nothing about the leader.
+                if (failure.kind() == Failure.Kind.STOPPED || route.nanoTime() - untilNanos < 0) {
                     reply.failed(failure);
                 } else {
                     takeUnconfirmed(local, deadlineNanos, reply);
