@@ -161,12 +161,14 @@ class LimitsTest {
         assertThat(commands).hasValue(0);
         assertThat(late.call(address, JOIN, NOTHING, LONG)).succeedsWithin(LONG);
         assertThat(early.call(address, ECHO, NOTHING, LONG)).succeedsWithin(LONG);
+        leaving.close();
+        untilServed(late, address);
+
+        // The port is full again.
         GrpcTransport member = node(config(1));
         member.setPeer(2, address);
         FrameConnectionTest.greet(member, inbound, 1);
         assertThat(member.call(address, ECHO, NOTHING, LONG)).succeedsWithin(LONG);
-        leaving.close();
-        untilServed(late, address);
     }
 
     @Test
