@@ -46,9 +46,8 @@ final class Availability {
 
     /** Runs a trial, asks for a change of members, and checks {@link Invariant#NEW_VOTERS_STORE} before anything heals. */
     void checkChange(int victim, SplittableRandom chance, Runnable change) {
-        // The second trial lets changes take effect that were approved before the first one.
-        LongConsumer settle = index ->
-                cluster.after(ELECTION_TIMEOUT, () -> new Trial(victim, chance, later -> judge(change, index)).step());
+        // The wait lets changes take effect whose voters were checked before the trial.
+        LongConsumer settle = index -> cluster.after(ELECTION_TIMEOUT.multipliedBy(3), () -> judge(change, index));
         new Trial(victim, chance, settle).step();
     }
 

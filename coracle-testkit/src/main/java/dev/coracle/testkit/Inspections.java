@@ -4,6 +4,7 @@ import dev.coracle.ClusterClient;
 import dev.coracle.Member;
 import dev.coracle.MemberReport;
 import dev.coracle.RaftStatus;
+import dev.coracle.node.Clock;
 import dev.coracle.raft.RawNode;
 import java.io.ByteArrayOutputStream;
 import java.time.Duration;
@@ -27,8 +28,8 @@ final class Inspections<C, R extends @Nullable Object> {
     /** These calls take as long as the state is large. They must end once the faults have ended. */
     private static final Duration LARGE_STATE = Duration.ofHours(1);
 
-    /** After three election timeouts without a leader, by a fast clock, a snapshot covers only what its member knows. */
-    private static final Duration WITHOUT_LEADER = Duration.ofNanos(3 * Nemesis.TIMEOUT_NANOS * 9 / 10);
+    /** After three election timeouts without a leader, a snapshot covers only what its member knows. */
+    private static final long WITHOUT_LEADER_NANOS = 3 * Nemesis.TIMEOUT_NANOS;
 
     private final SimulatedCluster<Numbered<C>, Numbered<R>> cluster;
     private final Application<C, R, ?> application;
@@ -127,7 +128,8 @@ final class Inspections<C, R extends @Nullable Object> {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         long acknowledged = ledger.acknowledgedIndex();
         long applied = Objects.requireNonNull(cluster.node(host)).view().applied();
-        Duration leaderless = cluster.time().plus(WITHOUT_LEADER);
+        Clock clock = cluster.host(host).clock();
+        long leaderlessNanos = clock.nanoTime() + WITHOUT_LEADER_NANOS;
         int way = random.nextInt(4);
         CompletableFuture<Long> covered = switch (way) {
             case 0 -> calls.make(process, "Raft.snapshot/0", REQUEST, raft::snapshot);
@@ -147,10 +149,7 @@ final class Inspections<C, R extends @Nullable Object> {
                 covered,
                 index -> require(
                         Invariant.BACKUP_COMPLETE,
-                        index >= acknowledged
-                                || (way < 2
-                                        && index >= applied
-                                        && cluster.time().compareTo(leaderless) > 0),
+                        index >= acknowledged || (way < 2 && index >= applied && clock.nanoTime() >= leaderlessNanos),
                         (way < 2 ? "a snapshot" : "a backup") + " ends at index " + index + ", and " + acknowledged
                                 + " was acknowledged before the call"));
     }

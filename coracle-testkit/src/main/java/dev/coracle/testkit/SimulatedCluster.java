@@ -315,8 +315,7 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
             fail(Invariant.OWN_INVARIANTS, seat.host.address() + " stops: " + cause);
         }
         note(seat.host.address() + ": stops: " + reason.kind() + ", " + reason.text());
-        // A node that has stopped is dead, and its process ends when other threads have told what the node has
-        // answered.
+        // The process ends once its other threads have delivered the last answers.
         process.after(LAST_ANSWERS_NANOS, () -> leave(seat, process));
     }
 

@@ -263,6 +263,8 @@ final class SimulatedNetwork {
             throw new IllegalArgumentException(
                     "dialect: " + binding.dialect() + " cannot be simulated, only NATIVE can");
         }
+        // A host that had lost its power resets the connections of its earlier processes.
+        breakOff(call -> call.address.equals(process.host().address()));
         Endpoint endpoint = new Endpoint(process, binding);
         endpoints.put(process.host().address(), endpoint);
         return endpoint;

@@ -16,6 +16,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -112,7 +113,15 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
      * @throws Violation that names the seed and what was wrong
      */
     public SeedReport run(long seed) {
-        return run(new World(seed, plan, diary));
+        return run(seed, calls -> {});
+    }
+
+    /** The same; {@code calls} gets the names of the public calls that were made while the faults lasted. */
+    SeedReport run(long seed, Consumer<Set<String>> calls) {
+        World world = new World(seed, plan, diary);
+        SeedReport report = run(world);
+        calls.accept(world.callsDuringFaults);
+        return report;
     }
 
     /**
@@ -160,15 +169,6 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
                 runs - Math.max(0, left[0]));
     }
 
-    /** The names of the public calls that the world of a seed makes while its faults last. */
-    Set<String> callsDuringFaults(long seed) {
-        World world = new World(seed, plan, diary);
-        try (world.cluster) {
-            world.runFaults();
-            return world.cluster.calls().made();
-        }
-    }
-
     private @Nullable Violation violationOf(World world) {
         try {
             run(world);
@@ -203,6 +203,7 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
         private final Workload<C, R, S> workload;
         private final Clients<C, R, S> clients;
         private final Inspections<C, R> inspections;
+        private final Set<String> callsDuringFaults = new TreeSet<>();
 
         World(long seed, Plan plan, @Nullable Consumer<String> diary) {
             this.seed = seed;
@@ -297,7 +298,7 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
             cluster.violated(invariant, text);
         }
 
-        void runFaults() {
+        private void runFaults() {
             require(Invariant.RECOVERY, cluster.runUntil(() -> cluster.leader() >= 0, CALM), "no first leader");
             clients.begin();
             inspections.begin();
@@ -306,6 +307,7 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
                     Invariant.EVERY_REQUEST_ENDS,
                     cluster.runUntil(() -> clients.areDone() && !nemesis.isInTrial(), LONGEST),
                     "the clients are not done");
+            callsDuringFaults.addAll(cluster.calls().made());
             inspections.end();
             nemesis.calm();
         }

@@ -6,8 +6,10 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.slf4j.LoggerFactory;
@@ -27,6 +29,7 @@ final class SeedRange {
             long done,
             long restored,
             Map<Fault, Long> faults,
+            Set<String> calls,
             SortedMap<Long, String> hashes,
             List<String> failures) {}
 
@@ -38,6 +41,7 @@ final class SeedRange {
     private final List<String> failures = new ArrayList<>();
     private final Map<Fault, Long> faults = new EnumMap<>(Fault.class);
     private final SortedMap<Long, String> hashes = new TreeMap<>();
+    private final Set<String> calls = ConcurrentHashMap.newKeySet();
     private long seeds;
     private long events;
     private long operations;
@@ -85,13 +89,14 @@ final class SeedRange {
                 range.done,
                 range.restored,
                 range.faults,
+                range.calls,
                 range.hashes,
                 range.failures);
     }
 
     private void runOne(long seed) {
         try {
-            add(seed, Simulation.ofStore().run(seed));
+            add(seed, Simulation.ofStore().run(seed, calls::addAll));
         } catch (Violation broken) {
             fail(broken.getMessage() + "\nagain: ./coracle simulate --seed " + seed + " --seeds 1 --trace");
         } catch (RuntimeException | Error broken) {

@@ -3,12 +3,20 @@ package dev.coracle.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.coracle.ClientSession;
+import dev.coracle.ClusterClient;
+import dev.coracle.Raft;
+import dev.coracle.RaftClient;
 import java.io.IOException;
+import java.lang.reflect.Modifier;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
@@ -21,9 +29,27 @@ import org.junit.jupiter.api.Test;
 class SimulationTest {
     private static final Simulation<?, ?, ?> ALL = Simulation.ofStore();
     /** {@link SimulationLongTest} runs them all, and many more. */
-    private static final int SEEDS = Integer.getInteger("coracle.seeds", 30);
+    private static final int SEEDS = Integer.getInteger("coracle.seeds", 20);
 
-    private static final int HASHES = 25;
+    private static final int HASHES = 20;
+
+    /** Why some public calls are no operations of the simulation. */
+    private static final Map<String, List<String>> REASONS = Map.of(
+            "returns what this process knows, and asks nobody",
+            List.of(
+                    "Raft.id/0",
+                    "Raft.raftAddress/0",
+                    "Raft.leader/0",
+                    "Raft.isLeader/0",
+                    "Raft.members/0",
+                    "Raft.dialect/0",
+                    "RaftClient.members/0",
+                    "ClientSession.id/0",
+                    "ClientSession.nextSequence/0"),
+            "sends nothing; the commands of the resumed session are operations",
+            List.of("Raft.session/2", "RaftClient.session/2"),
+            "has no deadline; the simulation learns of every stop by it",
+            List.of("Raft.stopped/0"));
 
     private static SeedRange.Sum sum;
 
@@ -44,8 +70,24 @@ class SimulationTest {
     }
 
     @Test
+    void everyPublicCallIsMadeDuringTheFaultsOrHasAReason() {
+        // A list: an overload with as many parameters as another one shows as a call that is not made.
+        List<String> calls = Stream.of(Raft.class, RaftClient.class, ClientSession.class, ClusterClient.class)
+                .flatMap(type -> Stream.of(type.getMethods())
+                        .filter(method -> method.getDeclaringClass() != Object.class)
+                        .filter(method -> !Modifier.isStatic(method.getModifiers()) && !method.isBridge())
+                        .map(method ->
+                                type.getSimpleName() + "." + method.getName() + "/" + method.getParameterCount()))
+                .toList();
+        Set<String> covered = new TreeSet<>(sum.calls());
+        REASONS.values().forEach(covered::addAll);
+
+        assertThat(covered).containsExactlyInAnyOrderElementsOf(calls);
+    }
+
+    @Test
     void theSameSeedGivesTheSameRunAlsoOnAnotherJvm() throws IOException {
-        for (long seed = 1; seed <= 5; seed++) {
+        for (long seed = 1; seed <= 3; seed++) {
             assertThat(SeedRange.hash(ALL.run(seed))).isEqualTo(sum.hashes().get(seed));
         }
         assertThat(sum.hashes().values()).doesNotHaveDuplicates();

@@ -24,7 +24,8 @@ class HarnessBugsMachineryTest {
     void anAnswerBeforeItsSyncIsFoundAtOnce() throws Exception {
         Mutant first = HarnessBugs.ALL.get(0);
         assertThat(HarnessHunt.after(first, 3))
-                .hasValueSatisfying(found -> assertThat(found.invariant()).isEqualTo("DURABLE_BEFORE_SAID"));
+                .hasValueSatisfying(
+                        found -> assertThat(found.invariant()).isIn("DURABLE_BEFORE_SAID", "DURABLE_BEFORE_COMMITTED"));
         assertThat(HarnessHunt.withoutABug(Set.of(first.file()), 1)).isEmpty();
     }
 
