@@ -41,14 +41,14 @@ final class Availability {
 
     /** Runs a trial, with a majority that does without the host {@code victim} if it can. */
     void check(int victim, SplittableRandom chance) {
-        new Trial(victim, chance, index -> timer.release()).step();
+        new Trial(List.of(victim), chance, index -> timer.release()).step();
     }
 
     /** Runs a trial, asks for a change of members, and checks {@link Invariant#NEW_VOTERS_STORE} before anything heals. */
-    void checkChange(int victim, SplittableRandom chance, Runnable change) {
+    void checkChange(List<Integer> victims, SplittableRandom chance, Runnable change) {
         // The wait lets changes take effect whose voters were checked before the trial.
         LongConsumer settle = index -> cluster.after(ELECTION_TIMEOUT.multipliedBy(3), () -> judge(change, index));
-        new Trial(victim, chance, settle).step();
+        new Trial(victims, chance, settle).step();
     }
 
     private void judge(Runnable change, long committed) {
@@ -88,14 +88,14 @@ final class Availability {
 
         private boolean over;
 
-        Trial(int victim, SplittableRandom chance, LongConsumer served) {
+        Trial(List<Integer> victims, SplittableRandom chance, LongConsumer served) {
             this.served = served;
             for (int host = 0; host < cluster.hosts(); host++) {
-                if (host != victim) {
+                if (!victims.contains(host)) {
                     candidates.add(chance.nextInt(candidates.size() + 1), host);
                 }
             }
-            candidates.add(victim);
+            candidates.addAll(victims);
             timer.hold();
             cluster.network().resetConditions();
         }

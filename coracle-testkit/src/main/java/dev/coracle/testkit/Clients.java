@@ -70,8 +70,8 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
         this.actions = actions;
         this.left = actions;
         this.plan = plan;
-        this.meanPauseNanos = 20_000_000 + random.nextLong(180_000_000);
         int count = 2 + random.nextInt(8);
+        this.meanPauseNanos = count * (4_000_000 + random.nextLong(24_000_000));
         for (int i = 0; i < count; i++) {
             clients.add(new Client("client " + i, i % 3 == 1));
         }

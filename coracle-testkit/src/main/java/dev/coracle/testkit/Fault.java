@@ -114,7 +114,7 @@ public enum Fault {
     EMPTY_FOUNDER,
     /** An operator promotes a learner that cannot store entries. */
     WRONG_PROMOTION,
-    /** One voter cannot store entries, and an operator removes or demotes another one. */
+    /** A minority of the voters cannot store entries, and an operator removes or demotes another one. */
     WRONG_REMOVAL,
     /** A member misses changes of the members, and loses its power in the append by which it catches up. */
     TORN_APPEND,

@@ -33,6 +33,7 @@ final class Host {
     private long slowMachineNanos;
 
     private long slowSnapshotNanos;
+    private long usualSnapshotNanos;
 
     Host(String address, Events events, SplittableRandom random) {
         this.address = address;
@@ -168,9 +169,16 @@ final class Host {
         slowSnapshotNanos = nanos;
     }
 
+    /** Sets how long writing a snapshot takes at most without any fault. */
+    void setUsualSnapshotTime(long nanos) {
+        usualSnapshotNanos = nanos;
+    }
+
     /** How long an agent takes besides. */
     long delayNanos(String agent) {
-        long most = agent.equals("apply") ? slowMachineNanos : agent.equals("snapshot") ? slowSnapshotNanos : 0;
+        long most = agent.equals("apply")
+                ? slowMachineNanos
+                : agent.equals("snapshot") ? usualSnapshotNanos + slowSnapshotNanos : 0;
         return agent.equals("storage") ? diskDelayNanos() : most == 0 ? 0 : random.nextLong(most);
     }
 

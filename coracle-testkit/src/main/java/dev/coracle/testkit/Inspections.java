@@ -112,7 +112,9 @@ final class Inspections<C, R extends @Nullable Object> {
             default -> {
                 // Two operators who do not know of each other.
                 save(host);
-                write(host, index -> save(host));
+                cluster.after(
+                        Duration.ofNanos(random.nextLong(SimulatedCluster.TICK.toNanos())),
+                        () -> write(host, index -> save(host)));
             }
         }
     }

@@ -157,6 +157,18 @@ final class MemberFaults {
         return host >= 0 && change(List.of(host), ConfChangeType.ADD_NODE, new CompletableFuture<>());
     }
 
+    /** The hosts of the voters, in random order. */
+    List<Integer> voters(SplittableRandom chance) {
+        List<Integer> hosts = new ArrayList<>();
+        for (Member member : operator.members()) {
+            int host = cluster.hostOf(member.id());
+            if (member.role() != Member.Role.LEARNER && host >= 0) {
+                hosts.add(chance.nextInt(hosts.size() + 1), host);
+            }
+        }
+        return hosts;
+    }
+
     /** The host of a learner; -1 if there is none. */
     int learner() {
         return operator.members().stream()

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -23,6 +24,8 @@ final class Nemesis {
     private static final int MOST_OVERLOADS = 3;
     private static final int MOST_CHALLENGES = 12;
     private static final int MOST_MOVES = 2;
+    private static final Set<Fault> COST_A_DISK =
+            EnumSet.of(Fault.EMPTY_DISK, Fault.EMPTY_CONTAINER, Fault.EMPTY_FOUNDER, Fault.ROTTEN_LOG);
 
     /** The length of a fault that lasts until it is mended. */
     private static final Duration UNTIL_MENDED = Duration.ofDays(1);
@@ -142,7 +145,7 @@ final class Nemesis {
         }
         int number = disturbances++;
         chance = random.split();
-        Fault fault = faults.get(chance.nextInt(faults.size()));
+        Fault fault = nextFault();
         int host = victim();
         if (plan.hasFault(number) && strike(fault, host)) {
             struck.set(number);
@@ -155,6 +158,13 @@ final class Nemesis {
             }
         }
         timer.after(pause(random), this::disturb);
+    }
+
+    /** A cluster under faults can seldom spare a disk, so the faults that cost one are preferred when it can. */
+    private Fault nextFault() {
+        List<Fault> rare = faults.stream().filter(COST_A_DISK::contains).toList();
+        List<Fault> choice = !rare.isEmpty() && operator.maySpareADisk() && chance.nextInt(3) == 0 ? rare : faults;
+        return choice.get(chance.nextInt(choice.size()));
     }
 
     private void bringBack() {
@@ -211,12 +221,7 @@ final class Nemesis {
                 }
                 yield true;
             }
-            case PAUSE ->
-                ifUp(host, () -> {
-                    cluster.pause(host, UNTIL_MENDED);
-                    mendLater(() -> cluster.pause(host, Duration.ofNanos(1)));
-                    challengeRarely(host, chance);
-                });
+            case PAUSE -> ifUp(host, () -> freeze(host, chance));
             case ISOLATE -> {
                 cluster.isolate(host);
                 challengeRarely(host, chance);
@@ -408,10 +413,13 @@ final class Nemesis {
                 mendLater(() -> machine.hangMachine(0));
                 yield true;
             }
-            case SECOND_CLUSTER ->
-                done.getOrDefault(fault, 0) < MOST_MOVES
+            case SECOND_CLUSTER -> {
+                // At the first member's address it may be a founder whose volume is not mounted.
+                boolean founder = cluster.id(host) == 1 && chance.nextBoolean();
+                yield done.getOrDefault(fault, 0) < MOST_MOVES
                         && otherClusters.mayStart()
-                        && ifUp(host, () -> giveAddressAway(host, OtherClusters.STRANGER));
+                        && ifUp(host, () -> giveAddressAway(host, founder ? 1 : OtherClusters.STRANGER));
+            }
             case EMPTY_FOUNDER -> {
                 boolean lost = cluster.id(0) == 1 && otherClusters.mayStart() && disks.lose(0);
                 if (lost) {
@@ -422,21 +430,40 @@ final class Nemesis {
             }
             case WRONG_PROMOTION -> {
                 int learner = members.learner();
-                yield learner >= 0 && changeBeside(learner, () -> members.promote(learner, chance));
+                yield learner >= 0 && changeBeside(List.of(learner), () -> members.promote(learner, chance));
             }
             case WRONG_REMOVAL -> {
-                int other = anyHost();
-                yield other != host
+                List<Integer> voters = members.voters(chance);
+                Runnable change = chance.nextBoolean()
+                        ? () -> members.remove(voters.get(0), chance)
+                        : () -> members.demote(voters.get(0), chance);
+                yield voters.size() > 2
                         && operator.mayAskForFewerVoters()
-                        && changeBeside(
-                                host,
-                                chance.nextBoolean()
-                                        ? () -> members.remove(other, chance)
-                                        : () -> members.demote(other, chance));
+                        && changeBeside(voters.subList(voters.size() / 2 + 1, voters.size()), change);
             }
             case TORN_APPEND -> ifUp(host, () -> tearAppend(host, chance));
             case CAMPAIGN -> members.campaign(host);
         };
+    }
+
+    /** Pauses a process. A leader may hold a lease then, and has reads waiting when it wakes after the others have written. */
+    private void freeze(int host, SplittableRandom chance) {
+        boolean leads = host == cluster.leader();
+        if (leads) {
+            crowd.readAll(host);
+        }
+        timer.after(SimulatedCluster.TICK, () -> {
+            if (calm) {
+                return;
+            }
+            cluster.pause(host, UNTIL_MENDED);
+            timer.after(Duration.ofNanos(chance.nextLong(5 * TIMEOUT_NANOS)), () -> {
+                if (leads) {
+                    challenge(host, 1, chance);
+                }
+                cluster.pause(host, Duration.ofNanos(TIMEOUT_NANOS / 4));
+            });
+        });
     }
 
     /** Moves a host, and starts the founder of another cluster at its old address. */
@@ -446,12 +473,15 @@ final class Nemesis {
         otherClusters.start(founder, address);
     }
 
-    /** Keeps a host from storing entries, and asks for a change of members meanwhile. */
-    private boolean changeBeside(int host, Runnable change) {
+    /** Keeps hosts from storing entries, and asks for a change of members meanwhile. */
+    private boolean changeBeside(List<Integer> hosts, Runnable change) {
         List<Fault> causes = List.of(Fault.POWER, Fault.HANGING_DISK, Fault.ISOLATE);
-        boolean broken = strike(causes.get(chance.nextInt(causes.size())), host);
+        boolean broken = false;
+        for (int host : hosts) {
+            broken |= strike(causes.get(chance.nextInt(causes.size())), host);
+        }
         if (broken) {
-            availability.checkChange(host, chance, change);
+            availability.checkChange(hosts, chance, change);
         }
         return broken;
     }

@@ -235,7 +235,7 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
                 cluster.setDiary(diary);
             }
             for (int i = 0; i < count; i++) {
-                cluster.addHost();
+                cluster.host(cluster.addHost()).setUsualSnapshotTime(Nemesis.TIMEOUT_NANOS / 2);
             }
             // The members are listed, or one founds the cluster and the others join it.
             int listed = random.nextInt(3) == 0 ? 1 : count;
