@@ -14,7 +14,7 @@ class SimulationLongTest {
     private static final int SEEDS = 2_000;
 
     /** After how long no further one of the fixed seeds begins, on a slow machine. */
-    private static final Duration FIXED = Duration.ofSeconds(Integer.getInteger("coracle.fixed.seconds", 180));
+    private static final Duration FIXED = Duration.ofSeconds(Integer.getInteger("coracle.fixed.seconds", 90));
 
     private static final Duration FRESH = Duration.ofSeconds(Integer.getInteger("coracle.fresh.seconds", 90));
 

@@ -7,10 +7,11 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The small Rust program on the crate raftify that the tests run, built by cargo into this module's target folder. */
+/** The small Rust program on the crate raftify that the tests run, built by cargo into CARGO_TARGET_DIR or this module's target. */
 final class RaftifyProgram {
     private static final Path SOURCE = Path.of("src/test/rust/raftify-memstore").toAbsolutePath();
-    private static final Path TARGET = Path.of("target/rust").toAbsolutePath();
+    private static final Path TARGET = Path.of(System.getenv().getOrDefault("CARGO_TARGET_DIR", "target/rust"))
+            .toAbsolutePath();
     private static final long BUILD_MINUTES = 20;
 
     private RaftifyProgram() {}
