@@ -157,6 +157,14 @@ final class MemberFaults {
         return host >= 0 && change(List.of(host), ConfChangeType.ADD_NODE, new CompletableFuture<>());
     }
 
+    /** Adds the leader as a voter again: a change in the log that every cluster can afford. */
+    void addLeaderAgain() {
+        int leader = cluster.leader();
+        if (leader >= 0) {
+            change(List.of(leader), ConfChangeType.ADD_NODE, new CompletableFuture<>());
+        }
+    }
+
     /** The hosts of the voters, in random order. */
     List<Integer> voters(SplittableRandom chance) {
         List<Integer> hosts = new ArrayList<>();

@@ -486,13 +486,15 @@ final class Nemesis {
         return broken;
     }
 
-    /** Lets a host miss a join or a removal, each of which takes several changes, and some commands. */
+    /** Lets a host miss several changes of members, and some commands. */
     private void tearAppend(int host, SplittableRandom chance) {
         network.deafen(host);
         if (chance.nextBoolean() || !members.join(1)) {
             members.remove(anyHost(), chance);
         }
         Duration half = Duration.ofNanos(chance.nextLong(2 * TIMEOUT_NANOS));
+        timer.after(half.dividedBy(3), members::addLeaderAgain);
+        timer.after(half.dividedBy(2), members::addLeaderAgain);
         timer.after(half, () -> askLeader(8, chance));
         timer.after(half.multipliedBy(2), () -> {
             if (!calm) {
