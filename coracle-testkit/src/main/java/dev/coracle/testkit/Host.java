@@ -2,6 +2,8 @@ package dev.coracle.testkit;
 
 import dev.coracle.node.Clock;
 import dev.coracle.sim.SimDisk;
+import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -26,8 +28,8 @@ final class Host {
     private long machineHangsUntilNanos;
     private boolean applicationThrows;
 
-    /** Whether the next power cut keeps a prefix of the unsynced writes, and not a random choice of them. */
-    private boolean tears;
+    /** The file whose last write the next power cut tears; null if that keeps a random choice of the unsynced writes. */
+    private @Nullable Path torn;
 
     /** How long a turn of some agents takes at most. */
     private long slowMachineNanos;
@@ -97,13 +99,29 @@ final class Host {
     /** The process ends, and what was not synced is lost as chance wants it. */
     void crash() {
         endProcess();
-        if (tears) {
-            int kept = random.nextInt(disk.unsynced() + 1);
+        if (torn != null) {
+            int kept = longestIncompletePrefix(torn);
             disk.crashKeeping(change -> change < kept);
         } else {
             disk.crash(bound -> random.nextInt(bound));
         }
-        tears = false;
+        torn = null;
+    }
+
+    /** The most unsynced changes that may survive while a file still loses something. Writes end in zeros that change nothing. */
+    private int longestIncompletePrefix(Path file) {
+        int kept = disk.unsynced();
+        byte[] whole = afterPowerCut(file, kept);
+        while (kept > 0 && Arrays.equals(whole, afterPowerCut(file, kept))) {
+            kept--;
+        }
+        return kept;
+    }
+
+    private byte @Nullable [] afterPowerCut(Path file, int kept) {
+        SimDisk copy = disk.copy();
+        copy.crashKeeping(change -> change < kept);
+        return copy.durableBytes(file, 0, Integer.MAX_VALUE);
     }
 
     /** The process ends; the machine goes on. */
@@ -131,12 +149,14 @@ final class Host {
         });
     }
 
-    /** Cuts the power in the next append to the log, of which only the beginning reaches the disk. */
+    /** Cuts the power in the next append to the log, whose last sector does not reach the disk. */
     void tearNextAppend() {
         disk.setFault((kind, path) -> {
-            if (powerIsOff || (kind == SimDisk.Operation.SYNC && path.startsWith(SimulatedCluster.LOG))) {
+            if (kind == SimDisk.Operation.SYNC && path.toString().endsWith(".wal")) {
                 powerIsOff = true;
-                tears = true;
+                torn = path;
+            }
+            if (powerIsOff) {
                 throw new SimDisk.PowerOffException();
             }
         });

@@ -492,10 +492,10 @@ final class Nemesis {
         if (chance.nextBoolean() || !members.join(1)) {
             members.remove(anyHost(), chance);
         }
-        Duration half = Duration.ofNanos(chance.nextLong(2 * TIMEOUT_NANOS));
+        Duration half = Duration.ofNanos(TIMEOUT_NANOS / 5 + chance.nextLong(TIMEOUT_NANOS));
         timer.after(half.dividedBy(3), members::addLeaderAgain);
         timer.after(half.dividedBy(2), members::addLeaderAgain);
-        timer.after(half, () -> askLeader(8, chance));
+        timer.after(half, () -> askLeader(12, chance));
         timer.after(half.multipliedBy(2), () -> {
             if (!calm) {
                 cluster.host(host).tearNextAppend();
