@@ -24,6 +24,9 @@ final class OperatorCalls {
 
     private static final int MOST_OPEN = 1024;
 
+    /** How much later than another member the first address may answer, and still be the source of a backup. */
+    private static final long FIRST_ADDRESS_NANOS = TimeUnit.MILLISECONDS.toNanos(700);
+
     /** A member's answer to a request for a snapshot. Older members do not first catch up with the leader. */
     private record Taken(long index, boolean byOlderMember) {
         static Taken decode(byte[] answer) throws MalformedException {
@@ -120,7 +123,7 @@ final class OperatorCalls {
     <T> CompletableFuture<T> atAnyMember(Function<Answer, CompletableFuture<T>> work) {
         return run(
                 LONGEST_SNAPSHOT,
-                () -> find().thenCompose(found -> {
+                () -> find().thenCompose(this::preferFirstAddress).thenCompose(found -> {
                     List<String> order = cluster.addresses();
                     order.sort(Comparator.comparing(cluster::awaits));
                     order.remove(found.address());
@@ -134,6 +137,17 @@ final class OperatorCalls {
     }
 
     /** Searches twice if a known cluster is silent: a single lost or slow answer should not fail the request. */
+    /** A restored member has the id of the backup's source, so a slow first connection should not decide which member that is. */
+    private CompletableFuture<Answer> preferFirstAddress(Answer found) {
+        return StaggeredCalls.first(
+                worker,
+                List.of(cluster.addresses().get(0), found.address()),
+                FIRST_ADDRESS_NANOS,
+                address -> address.equals(found.address())
+                        ? CompletableFuture.completedFuture(found)
+                        : cluster.ask(address).thenApply(first -> first.knowsLeader() ? first : found));
+    }
+
     private CompletableFuture<Answer> find() {
         return search().exceptionallyCompose(
                         trouble -> cluster.id() != 0 && endedBy(CallException.Kind.DEADLINE, trouble)
