@@ -136,7 +136,6 @@ final class OperatorCalls {
                 }));
     }
 
-    /** Searches twice if a known cluster is silent: a single lost or slow answer should not fail the request. */
     /** A restored member has the id of the backup's source, so a slow first connection should not decide which member that is. */
     private CompletableFuture<Answer> preferFirstAddress(Answer found) {
         return StaggeredCalls.first(
@@ -148,6 +147,7 @@ final class OperatorCalls {
                         : cluster.ask(address).thenApply(first -> first.knowsLeader() ? first : found));
     }
 
+    /** Searches twice if a known cluster is silent: a single lost or slow answer should not fail the request. */
     private CompletableFuture<Answer> find() {
         return search().exceptionallyCompose(
                         trouble -> cluster.id() != 0 && endedBy(CallException.Kind.DEADLINE, trouble)

@@ -97,7 +97,7 @@ class OperatingGuideTest {
         assertThat(members.get("60064").waitFor()).isZero();
         follow("./coracle cluster transfer 2", "1 .* voter\n2 .* leader\n5 .*");
 
-        follow("./coracle cluster backup monday.backup", "monday.backup: \\d+ bytes");
+        follow("./coracle cluster backup monday.backup", "(coracle: 0 MB so far\n)*monday.backup: \\d+ bytes");
         follow("./coracle cluster restore monday.backup .*", "done: start the member in restored, .*");
         follow("./coracle memstore .*:60066 .* restored", "memstore ready: id 1, .*");
         assertThat(run("curl -s http://127.0.0.1:8006/store/1", 0)).isEqualTo("hello");
