@@ -395,8 +395,13 @@ final class Engine<C, R extends @Nullable Object, S extends StateMachine<C, R>>
                     })
                     .toList();
         }
+        ClusterFile file = directory.file();
+        if (file == null) {
+            // Listeners also hear of a start that fails before the directory is set up.
+            return List.of();
+        }
         List<Member> remembered = new ArrayList<>();
-        file().peers()
+        file.peers()
                 .forEach((peer, address) -> remembered.add(
                         new Member(peer, address, peer == leader ? Member.Role.LEADER : Member.Role.VOTER)));
         return List.copyOf(remembered);
