@@ -2,27 +2,43 @@ package dev.coracle.transport.grpc;
 
 import dev.coracle.codec.Dialect;
 import dev.coracle.node.Transport;
+import dev.coracle.node.Transport.Inbound;
+import dev.coracle.node.transport.DaemonThreads;
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.node.transport.Waiting;
 import dev.coracle.raft.Check;
 import dev.coracle.raft.Message;
 import dev.coracle.raft.MessageType;
-import io.grpc.InsecureServerCredentials;
-import io.grpc.Metadata;
-import io.grpc.Server;
-import io.grpc.ServerCall;
-import io.grpc.ServerCallExecutorSupplier;
-import io.grpc.netty.NettyServerBuilder;
+import dev.coracle.transport.grpc.internal.calls.CallClient;
+import dev.coracle.transport.grpc.internal.dial.Dialer;
+import dev.coracle.transport.grpc.internal.local.GrpcSettings;
+import dev.coracle.transport.grpc.internal.local.Inbox;
+import dev.coracle.transport.grpc.internal.local.LocalIdentity;
+import dev.coracle.transport.grpc.internal.local.PeerAdmission;
+import dev.coracle.transport.grpc.internal.raftify.RaftifyLink;
+import dev.coracle.transport.grpc.internal.raftify.RaftifySnapshot;
+import dev.coracle.transport.grpc.internal.server.TransportServer;
+import dev.coracle.transport.grpc.internal.snapshots.OutgoingSnapshot;
+import dev.coracle.transport.grpc.internal.snapshots.OutgoingSnapshots;
+import dev.coracle.transport.grpc.internal.snapshots.StreamedSnapshot;
+import dev.coracle.transport.grpc.internal.snapshots.TransferResources;
+import dev.coracle.transport.grpc.internal.streams.InboundStreams;
+import dev.coracle.transport.grpc.internal.streams.PeerLink;
+import dev.coracle.transport.grpc.internal.streams.StreamLink;
+import dev.coracle.transport.grpc.internal.support.Logs;
+import dev.coracle.transport.grpc.internal.support.NetworkThreads;
+import dev.coracle.transport.grpc.internal.support.Scheduler;
+import dev.coracle.transport.grpc.internal.support.Throttle;
+import dev.coracle.transport.grpc.internal.wire.Batch;
 import java.io.IOException;
-import java.nio.channels.UnresolvedAddressException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.ExecutorService;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,7 +49,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>To each peer there is one long stream, which opens with a {@link Handshake}: nodes of another cluster, group or
  * version, or with another id than expected, are refused with a text that says what differs. All messages of a wake-up
- * leave as one frame. A peer that takes a {@link FrameConnection} gets its messages there, without gRPC. Snapshots travel
+ * leave as one frame. A peer that takes a plain connection of frames gets its messages there, without gRPC. Snapshots travel
  * on connections of their own and are stored durably before their message is handed in. In the dialect of raft-rs the
  * peers are called as raftify calls them instead.
  *
@@ -42,86 +58,68 @@ import org.slf4j.LoggerFactory;
  * then, and streams of peers are let in once the node was started.
  */
 public final class GrpcTransport implements Transport {
-    private static final Logger LOG = LoggerFactory.getLogger(GrpcTransport.class);
-
-    private static final long IDLE_SECONDS = 300;
-    private static final int MOST_METADATA_BYTES = 16 << 10;
-    private static final int MIN_QUEUED_CALLS = 100;
+    private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
 
     /** How long each of the five steps of closing may take; they end at once unless something hangs. */
     private static final long CLOSE_MILLIS = 400;
 
-    private final GrpcTransportConfig config;
-    private final TransportContext context;
-    private final PeerService peerService;
+    private static final int SNAPSHOT_THREADS = 2;
+
+    private final GrpcSettings config;
+    private final Scheduler scheduler = new Scheduler("coracle-net-timer");
+    private final ExecutorService snapshotExecutor = DaemonThreads.pool("coracle-snapshot", SNAPSHOT_THREADS);
+    private final NetworkThreads threads;
+    private final Dialer dialer;
+    private final Inbox inbox;
+    private final LocalIdentity identity;
+    private final PeerAdmission admission;
+    private final InboundStreams streams;
+    private final TransferResources outgoingResources;
+    private final CallClient calls;
     private final GrpcClient client;
-    private final Visitors visitors;
-    private final Doorkeeper doorkeeper;
-    private final Server server;
-    private final Map<Long, Link> links = new ConcurrentHashMap<>();
+    private final TransportServer server;
+    private final Map<Long, PeerLink> links = new ConcurrentHashMap<>();
     private final Map<Long, String> addresses = new ConcurrentHashMap<>();
 
     private final OutgoingSnapshots outgoing;
 
     /** Links with messages since the last flush. The loop's. */
-    private final List<Link> dirty = new ArrayList<>();
+    private final List<PeerLink> dirty = new ArrayList<>();
 
     private boolean closed;
 
-    private GrpcTransport(GrpcTransportConfig config) throws IOException {
+    private GrpcTransport(GrpcSettings config) throws IOException {
         this.config = config;
-        context = new TransportContext(config);
-        UnaryService unary = new UnaryService(
-                config.maxCalls,
-                config.maxFrameBytes,
-                config.maxFrameBytes - Batch.OVERHEAD_BYTES,
-                context.takesFrames());
-        peerService = new PeerService(context, unary);
-        outgoing = new OutgoingSnapshots(context);
-        visitors = new Visitors(context);
-        doorkeeper = new Doorkeeper(
-                context,
-                visitors,
-                !(config.serverCredentials instanceof InsecureServerCredentials),
-                List.of(
-                        new FramedService(
-                                FrameConnection.PREFACE,
-                                config.maxFrameBytes,
-                                call -> new InboundStream(context, peerService, call).begin()),
-                        new FramedService(
-                                FrameConnection.CALLS,
-                                CallPartSender.mostFrameBytes(config.maxFrameBytes),
-                                call -> new IncomingCalls(context, unary, peerService::handleCall, call)),
-                        new FramedService(
-                                FrameConnection.SNAPSHOT,
-                                config.maxFrameBytes,
-                                () -> new SerialExecutor(context.snapshotExecutor),
-                                call -> new IncomingSnapshot(context, peerService, call).begin())));
-        client = new GrpcClient(context.network, config.clusterId, config.id, config.maxFrameBytes, config.maxCalls);
+        inbox = new Inbox(config.id, config.group);
+        identity = new LocalIdentity(config);
+        admission = new PeerAdmission(config);
+        streams = new InboundStreams(admission);
+        threads = new NetworkThreads(config.ioThreads);
+        threads.onError(config.listener::failed);
+        dialer = new Dialer(config.channelCredentials, threads, config.maxFrameBytes, config.maxConnections);
+        outgoing = new OutgoingSnapshots(config.maxOutgoingSnapshots, inbox);
+        outgoingResources = newTransferResources();
+        calls = new CallClient(threads, dialer, config.id, config.maxFrameBytes, config.maxCalls);
+        client = new GrpcClient(calls, config.clusterId, () -> {});
         try {
-            server = newServer(unary);
+            server = new TransportServer(
+                    config, identity.listenAddress, threads, newTransferResources(), inbox, admission, streams);
         } catch (RuntimeException e) {
-            visitors.close();
-            context.network.closeThreads(CLOSE_MILLIS);
+            threads.close(CLOSE_MILLIS);
             throw e;
         }
         try {
             server.start();
         } catch (IOException e) {
-            server.shutdownNow();
             closeThreads();
-            throw new IOException(config.listenAddress + ": " + reason(e), e);
+            throw e;
         }
-        LOG.info("{} listens on {}", Link.name(config.id), boundAddress());
+        LOG.info("{} listens on {}", Logs.node(config.id), boundAddress());
     }
 
-    /** What the system said, which gRPC wraps. */
-    private static String reason(IOException failure) {
-        Throwable root = failure;
-        while (root.getCause() != null) {
-            root = root.getCause();
-        }
-        return root instanceof UnresolvedAddressException ? "unknown host" : String.valueOf(root.getMessage());
+    private TransferResources newTransferResources() {
+        return new TransferResources(
+                snapshotExecutor, scheduler, new Throttle(scheduler, config.snapshotBytesPerSecond));
     }
 
     /**
@@ -130,7 +128,7 @@ public final class GrpcTransport implements Transport {
      * @throws IOException if the address cannot be bound
      */
     public static GrpcTransport bind(GrpcTransportConfig config) throws IOException {
-        return new GrpcTransport(config);
+        return new GrpcTransport(config.settings);
     }
 
     /**
@@ -141,7 +139,7 @@ public final class GrpcTransport implements Transport {
      */
     public void advertise(String address) {
         HostPort.parse(address, "address");
-        context.advertise(address);
+        identity.advertise(address);
     }
 
     /**
@@ -149,38 +147,12 @@ public final class GrpcTransport implements Transport {
      * By default it says nothing. Any thread may call.
      */
     public void tellStarts(List<Long> starts) {
-        context.tellStarts(List.copyOf(starts));
-    }
-
-    private Server newServer(UnaryService unary) {
-        NettyServerBuilder builder = NettyServerBuilder.forAddress(context.listenAddress, config.serverCredentials)
-                .channelFactory(doorkeeper::newServerChannel)
-                .bossEventLoopGroup(context.network.eventLoops)
-                .workerEventLoopGroup(context.network.eventLoops)
-                .addTransportFilter(visitors)
-                .directExecutor()
-                .callExecutor(new ExecutorByMethod())
-                .addService(peerService.definition())
-                .addService(new RaftService(context, peerService, unary).definition())
-                .maxInboundMessageSize(config.maxRequestBytes())
-                .maxInboundMetadataSize(MOST_METADATA_BYTES)
-                .maxConcurrentCallsPerConnection(config.maxCalls)
-                .handshakeTimeout(config.handshakeTimeout.toNanos(), TimeUnit.NANOSECONDS)
-                .maxConnectionIdle(IDLE_SECONDS, TimeUnit.SECONDS)
-                .keepAliveTime(Network.KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
-                .keepAliveTimeout(Network.KEEP_ALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                // Less than what callers keep to, whose timers are not ours.
-                .permitKeepAliveTime(Network.KEEP_ALIVE_SECONDS / 2, TimeUnit.SECONDS)
-                .permitKeepAliveWithoutCalls(true);
-        if (config.dialect == Dialect.RAFT_RS) {
-            builder.addStreamTracerFactory(new OversizeReport(config));
-        }
-        return builder.build();
+        identity.tellStarts(List.copyOf(starts));
     }
 
     /** Where it listens, {@code host:port}, with the port that the system chose if it was asked to. */
     public String boundAddress() {
-        return new HostPort(config.listenAddress.host(), server.getPort()).toString();
+        return new HostPort(config.listenAddress.host(), server.port()).toString();
     }
 
     /** The most bytes of data and context that an entry may have; longer ones must be refused when proposed. */
@@ -200,31 +172,40 @@ public final class GrpcTransport implements Transport {
 
     @Override
     public void start(Inbound inbound) {
-        Check.that(!context.isStarted(), "a transport is started once");
-        context.start(inbound);
+        Check.that(!inbox.isStarted(), "a transport is started once");
+        inbox.start(inbound);
     }
 
     @Override
     public void send(long group, Message message) {
         Check.that(group == config.group, "group %d is not the one that is carried, %d", group, config.group);
         long peer = message.to();
-        Link link = links.get(peer);
-        if (link == null || context.isClosed()) {
-            context.unreachable(peer);
+        PeerLink link = links.get(peer);
+        if (link == null || inbox.isClosed()) {
+            inbox.unreachable(peer);
             if (message.type() == MessageType.INSTALL_SNAPSHOT) {
-                context.snapshotStatus(peer, true);
+                inbox.snapshotStatus(peer, true);
             }
         } else if (message.type() == MessageType.INSTALL_SNAPSHOT) {
-            outgoing.send((Message.InstallSnapshot) message, () -> addresses.get(peer), link::snapshotAddress);
+            outgoing.send(newTransfer((Message.InstallSnapshot) message, link));
         } else if (link.send(message)) {
             dirty.add(link);
         }
     }
 
+    private OutgoingSnapshot newTransfer(Message.InstallSnapshot message, PeerLink link) {
+        long peer = message.to();
+        Supplier<@Nullable String> address = () -> addresses.get(peer);
+        return config.dialect == Dialect.RAFT_RS
+                ? new RaftifySnapshot(config, outgoingResources, dialer, message, address)
+                : new StreamedSnapshot(
+                        config, outgoingResources, dialer, identity, message, address, link::snapshotAddress);
+    }
+
     /** Notes travel on our own stream; in the dialect of raft-rs, whose protocol is raftify's, they are dropped. */
     @Override
     public void sendNote(long group, long peer, byte[] note) {
-        if (links.get(peer) instanceof StreamLink link && !context.isClosed() && link.send(note)) {
+        if (links.get(peer) instanceof StreamLink link && !inbox.isClosed() && link.send(note)) {
             dirty.add(link);
         }
     }
@@ -244,8 +225,8 @@ public final class GrpcTransport implements Transport {
      */
     @Override
     public synchronized void setPeer(long id, String address) {
-        HostPort.parse(address, "address of " + Link.name(id));
-        peerService.add(id);
+        HostPort.parse(address, "address of " + Logs.node(id));
+        admission.add(id);
         if (closed || id == config.id) {
             return;
         }
@@ -253,21 +234,22 @@ public final class GrpcTransport implements Transport {
         links.computeIfAbsent(id, this::newLink).setAddress(address);
     }
 
-    private Link newLink(long id) {
+    private PeerLink newLink(long id) {
         return config.dialect == Dialect.RAFT_RS
-                ? new UnaryLink(context, id)
-                : new StreamLink(context, id, () -> peerService.sourceOf(id));
+                ? new RaftifyLink(config, inbox, scheduler, dialer, id)
+                : new StreamLink(config, inbox, scheduler, dialer, identity, id, () -> streams.sourceOf(id));
     }
 
     @Override
     public synchronized void removePeer(long id) {
         addresses.remove(id);
-        Link link = links.remove(id);
+        PeerLink link = links.remove(id);
         if (link != null) {
             link.close();
         }
-        outgoing.cancel(id, Link.name(id) + " was removed");
-        peerService.remove(id);
+        outgoing.cancel(id, Logs.node(id) + " was removed");
+        admission.remove(id);
+        streams.refuseIfRemoved(id);
     }
 
     /**
@@ -283,49 +265,25 @@ public final class GrpcTransport implements Transport {
             }
             closed = true;
         }
-        context.close();
+        inbox.close();
         server.shutdown();
-        links.values().forEach(Link::close);
+        links.values().forEach(PeerLink::close);
         outgoing.cancelAll("this node is closing");
-        peerService.closeAll();
+        streams.closeAll();
         closeThreads();
-        LOG.info("{} is closed", Link.name(config.id));
+        LOG.info("{} is closed", Logs.node(config.id));
     }
 
     private void closeThreads() {
-        context.scheduler.shutdownNow();
-        Waiting.upTo(CLOSE_MILLIS, server::awaitTermination);
-        server.shutdownNow();
-        client.endFrames();
-        context.network.closeConnections(CLOSE_MILLIS);
-        context.snapshotExecutor.execute(peerService.arriving::close);
+        scheduler.shutdownNow();
+        server.terminate(CLOSE_MILLIS);
+        calls.endFrames();
+        dialer.close(CLOSE_MILLIS);
+        server.dropSnapshots();
         // What still runs there may answer a call: the threads that would carry the answer end last.
-        context.snapshotExecutor.shutdown();
-        Waiting.upTo(CLOSE_MILLIS, context.snapshotExecutor::awaitTermination);
-        context.network.closeThreads(CLOSE_MILLIS);
-        visitors.close();
-    }
-
-    /** Streams of messages stay on the network's threads, where nothing blocks; all else gets threads of its own. */
-    private final class ExecutorByMethod implements ServerCallExecutorSupplier {
-        @Override
-        public <Q, R> @Nullable Executor getExecutor(ServerCall<Q, R> call, Metadata metadata) {
-            String method = call.getMethodDescriptor().getFullMethodName();
-            if (method.equals(Methods.MESSAGES.server.getFullMethodName())) {
-                return Runnable::run;
-            }
-            if (method.equals(Methods.SNAPSHOT.server.getFullMethodName())) {
-                return context.snapshotExecutor;
-            }
-            if (method.equals(RaftServiceMethods.SEND_MESSAGE.server.getFullMethodName())) {
-                return context.network.control;
-            }
-            // Calls are counted only once they have a thread: behind blocked handlers the queue would grow without end.
-            if (context.network.executor.getQueue().size() > Math.max(config.maxCalls, MIN_QUEUED_CALLS)) {
-                metadata.put(UnaryService.BUSY, "1");
-                return Runnable::run;
-            }
-            return context.network.executor;
-        }
+        snapshotExecutor.shutdown();
+        Waiting.upTo(CLOSE_MILLIS, snapshotExecutor::awaitTermination);
+        threads.close(CLOSE_MILLIS);
+        server.closeSockets();
     }
 }

@@ -1,116 +1,40 @@
 package dev.coracle.transport.grpc;
 
 import static dev.coracle.node.transport.Checks.positive;
-import static dev.coracle.node.transport.Checks.present;
 import static dev.coracle.node.transport.Checks.require;
 
 import dev.coracle.codec.Dialect;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.transport.HostPort;
+import dev.coracle.node.transport.TransportSettings;
 import dev.coracle.raft.RandomSource;
+import dev.coracle.transport.grpc.internal.local.GrpcSettings;
+import dev.coracle.transport.grpc.internal.port.ReplyBudget;
 import io.grpc.ChannelCredentials;
-import io.grpc.InsecureChannelCredentials;
-import io.grpc.InsecureServerCredentials;
 import io.grpc.ServerCredentials;
 import java.time.Duration;
-import org.jspecify.annotations.Nullable;
 
 /** How a {@link GrpcTransport} behaves. Built by {@link #builder}, which checks every value; immutable. */
 public final class GrpcTransportConfig implements Cloneable {
     /** The default of {@link Builder#maxFrameBytes}: 16 MiB. */
-    public static final int DEFAULT_MAX_FRAME_BYTES = 16 << 20;
+    public static final int DEFAULT_MAX_FRAME_BYTES = TransportSettings.DEFAULT_MAX_FRAME_BYTES;
 
     /** The default of {@link Builder#snapshotBytesPerSecond}: 100 MiB. */
-    public static final long DEFAULT_SNAPSHOT_BYTES_PER_SECOND = 100L << 20;
+    public static final long DEFAULT_SNAPSHOT_BYTES_PER_SECOND = GrpcSettings.DEFAULT_SNAPSHOT_BYTES_PER_SECOND;
 
     /** The default of {@link Builder#maxOutgoingSnapshots} and of {@link Builder#maxIncomingSnapshots}. */
-    public static final int DEFAULT_MAX_SNAPSHOTS = 4;
+    public static final int DEFAULT_MAX_SNAPSHOTS = TransportSettings.DEFAULT_MAX_SNAPSHOTS;
 
     /** The default of {@link Builder#maxCalls}. */
-    public static final int DEFAULT_MAX_CALLS = 10_000;
+    public static final int DEFAULT_MAX_CALLS = GrpcSettings.DEFAULT_MAX_CALLS;
 
-    private static final int LEAST_FRAME_BYTES = 4 * Batch.OVERHEAD_BYTES;
     private static final int MOST_MESSAGE_BYTES = 2_000 << 20;
-    private static final int HEAP_BYTES_PER_CONNECTION = 128 << 10;
     private static final int MIN_INCOMING_CONNECTIONS = 48;
 
-    long id;
-    long group;
-    long clusterId;
-    long incarnation;
-    Dialect dialect = Dialect.NATIVE;
+    final GrpcSettings settings;
 
-    @SuppressWarnings("NullAway.Init") // build() sets it.
-    HostPort listenAddress;
-
-    @SuppressWarnings("NullAway.Init") // build() refuses null.
-    SnapshotStore snapshots;
-
-    @SuppressWarnings("NullAway.Init") // build() refuses null.
-    RandomSource random;
-
-    ServerCredentials serverCredentials = InsecureServerCredentials.create();
-    ChannelCredentials channelCredentials = InsecureChannelCredentials.create();
-    Admission admission = Admission.OPEN;
-    TransportListener listener = TransportListener.NONE;
-    CallHandler callHandler = (from, kind, request, responder) -> responder.refuse("this node answers no requests");
-
-    @Nullable
-    RaftServiceHandler raftServiceHandler;
-
-    int maxFrameBytes = DEFAULT_MAX_FRAME_BYTES;
-    int maxFrameMessages = 65_536;
-    long maxQueueBytes = 32L << 20;
-    int maxQueueMessages = 65_536;
-    int chunkBytes = 256 << 10;
-    int maxIncomingSnapshots = DEFAULT_MAX_SNAPSHOTS;
-    int maxOutgoingSnapshots = DEFAULT_MAX_SNAPSHOTS;
-    long snapshotBytesPerSecond = DEFAULT_SNAPSHOT_BYTES_PER_SECOND;
-    int maxSnapshotMessageBytes = 256 << 20;
-    int maxCalls = DEFAULT_MAX_CALLS;
-    int maxConnections = 256;
-    int maxIncomingConnections =
-            (int) Math.min(Integer.MAX_VALUE, Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_CONNECTION);
-    AnswerBudget answerBudget = AnswerBudget.PROCESS;
-    int ioThreads = 2;
-    Duration handshakeTimeout = Duration.ofSeconds(10);
-    Duration silenceTimeout = Duration.ofSeconds(4);
-    Duration snapshotStallTimeout = Duration.ofSeconds(30);
-    Duration snapshotResumeTimeout = Duration.ofMinutes(1);
-
-    private GrpcTransportConfig() {}
-
-    /** These values as they are now; the builder may change its own. */
-    private GrpcTransportConfig copy() {
-        try {
-            return (GrpcTransportConfig) clone();
-        } catch (CloneNotSupportedException e) {
-            throw new AssertionError(e);
-        }
-    }
-
-    private void check() {
-        present(snapshots, "snapshots");
-        present(random, "random");
-        require(id != 0, "id", id, "must not be 0, which means no node");
-        require(clusterId != 0, "clusterId", clusterId, "must not be 0, which means unknown");
-        require(
-                chunkBytes <= maxFrameBytes - Batch.OVERHEAD_BYTES,
-                "chunkBytes",
-                chunkBytes,
-                "must be at most maxFrameBytes - " + Batch.OVERHEAD_BYTES);
-        require(
-                snapshotBytesPerSecond == 0 || snapshotBytesPerSecond >= chunkBytes,
-                "snapshotBytesPerSecond",
-                snapshotBytesPerSecond,
-                "must be 0, for no limit, or at least chunkBytes " + chunkBytes);
-    }
-
-    /** The longest message that the port takes. */
-    int maxRequestBytes() {
-        return dialect == Dialect.RAFT_RS
-                ? Math.max(maxFrameBytes, maxSnapshotMessageBytes + Batch.OVERHEAD_BYTES)
-                : maxFrameBytes;
+    private GrpcTransportConfig(GrpcSettings settings) {
+        this.settings = settings;
     }
 
     /** A builder with the defaults. Id, cluster id, listen address, snapshot store and random source have none. */
@@ -120,32 +44,32 @@ public final class GrpcTransportConfig implements Cloneable {
 
     /** Collects the values. */
     public static final class Builder {
-        private final GrpcTransportConfig config = new GrpcTransportConfig();
+        private final GrpcSettings settings = new GrpcSettings();
         private String listenAddress = "";
 
         private Builder() {}
 
         /** This node's id; not 0. */
         public Builder id(long value) {
-            config.id = value;
+            settings.id = value;
             return this;
         }
 
         /** The one group that is carried; 0 by default. */
         public Builder group(long value) {
-            config.group = value;
+            settings.group = value;
             return this;
         }
 
         /** The cluster; not 0. */
         public Builder clusterId(long value) {
-            config.clusterId = value;
+            settings.clusterId = value;
             return this;
         }
 
         /** The identity of this node's data directory. */
         public Builder incarnation(long value) {
-            config.incarnation = value;
+            settings.incarnation = value;
             return this;
         }
 
@@ -160,55 +84,55 @@ public final class GrpcTransportConfig implements Cloneable {
          * call each, snapshots with their data within the message.
          */
         public Builder dialect(Dialect value) {
-            config.dialect = value;
+            settings.dialect = value;
             return this;
         }
 
         /** Where snapshots are read and stored. */
         public Builder snapshots(SnapshotStore value) {
-            config.snapshots = value;
+            settings.snapshots = value;
             return this;
         }
 
         /** Chance, for the waits between attempts. Called by one thread at a time. */
         public Builder random(RandomSource value) {
-            config.random = value;
+            settings.random = value;
             return this;
         }
 
         /** TLS for those who call; without, by default. */
         public Builder serverCredentials(ServerCredentials value) {
-            config.serverCredentials = value;
+            settings.serverCredentials = value;
             return this;
         }
 
         /** TLS for those who are called; without, by default. */
         public Builder channelCredentials(ChannelCredentials value) {
-            config.channelCredentials = value;
+            settings.channelCredentials = value;
             return this;
         }
 
         /** Who may talk to this node; everybody whose handshake fits, by default. */
         public Builder admission(Admission value) {
-            config.admission = value;
+            settings.admission = value;
             return this;
         }
 
         /** Who hears of refusals; nobody by default. */
         public Builder listener(TransportListener value) {
-            config.listener = value;
+            settings.listener = value;
             return this;
         }
 
         /** What answers the framework's requests; by default all are refused. */
         public Builder callHandler(CallHandler value) {
-            config.callHandler = value;
+            settings.callHandler = value;
             return this;
         }
 
         /** What answers raftify's requests; without one, only its messages are served, and those in its dialect. */
         public Builder raftServiceHandler(RaftServiceHandler value) {
-            config.raftServiceHandler = value;
+            settings.raftServiceHandler = value;
             return this;
         }
 
@@ -217,33 +141,31 @@ public final class GrpcTransportConfig implements Cloneable {
          * A message of one entry must fit: see {@link GrpcTransport#maxEntryBytes}.
          */
         public Builder maxFrameBytes(int value) {
-            require(value >= LEAST_FRAME_BYTES, "maxFrameBytes", value, "must be at least " + LEAST_FRAME_BYTES);
-            config.maxFrameBytes = value;
+            settings.maxFrameBytes(value);
             return this;
         }
 
         /** The most messages in a frame, sent or taken; 65,536 by default, more than 0, the same on all nodes. */
         public Builder maxFrameMessages(int value) {
-            config.maxFrameMessages = positive(value, "maxFrameMessages");
+            settings.maxFrameMessages = positive(value, "maxFrameMessages");
             return this;
         }
 
         /** The most bytes of messages that wait for one peer; 32 MiB by default, more than 0. */
         public Builder maxQueueBytes(long value) {
-            require(value > 0, "maxQueueBytes", value, "must be more than 0");
-            config.maxQueueBytes = value;
+            settings.maxQueueBytes(value);
             return this;
         }
 
         /** The most messages that wait for one peer; 65,536 by default, more than 0. */
         public Builder maxQueueMessages(int value) {
-            config.maxQueueMessages = positive(value, "maxQueueMessages");
+            settings.maxQueueMessages(value);
             return this;
         }
 
         /** The pieces in which a snapshot travels, in bytes; 256 KiB by default, more than 0. */
         public Builder chunkBytes(int value) {
-            config.chunkBytes = positive(value, "chunkBytes");
+            settings.chunkBytes(value);
             return this;
         }
 
@@ -252,13 +174,13 @@ public final class GrpcTransportConfig implements Cloneable {
          * than 0. A sender beyond it tries again until {@link #snapshotResumeTimeout}.
          */
         public Builder maxIncomingSnapshots(int value) {
-            config.maxIncomingSnapshots = positive(value, "maxIncomingSnapshots");
+            settings.maxIncomingSnapshots(value);
             return this;
         }
 
         /** How many snapshots may leave at once; 4 by default, more than 0. Further ones wait for their turn. */
         public Builder maxOutgoingSnapshots(int value) {
-            config.maxOutgoingSnapshots = positive(value, "maxOutgoingSnapshots");
+            settings.maxOutgoingSnapshots = positive(value, "maxOutgoingSnapshots");
             return this;
         }
 
@@ -273,7 +195,7 @@ public final class GrpcTransportConfig implements Cloneable {
                     "snapshotBytesPerSecond",
                     value,
                     "must not be negative and at most " + (1L << 40));
-            config.snapshotBytesPerSecond = value;
+            settings.snapshotBytesPerSecond = value;
             return this;
         }
 
@@ -287,7 +209,7 @@ public final class GrpcTransportConfig implements Cloneable {
                     "maxSnapshotMessageBytes",
                     value,
                     "must be more than 0 and at most " + MOST_MESSAGE_BYTES);
-            config.maxSnapshotMessageBytes = value;
+            settings.maxSnapshotMessageBytes = value;
             return this;
         }
 
@@ -296,13 +218,13 @@ public final class GrpcTransportConfig implements Cloneable {
          * quarter more may arrive if they are from members or {@linkplain CallHandler#isEssential essential}.
          */
         public Builder maxCalls(int value) {
-            config.maxCalls = positive(value, "maxCalls");
+            settings.maxCalls = positive(value, "maxCalls");
             return this;
         }
 
         /** How many addresses keep a connection open; 256 by default, more than 0. */
         public Builder maxConnections(int value) {
-            config.maxConnections = positive(value, "maxConnections");
+            settings.maxConnections = positive(value, "maxConnections");
             return this;
         }
 
@@ -317,7 +239,7 @@ public final class GrpcTransportConfig implements Cloneable {
                     "maxIncomingConnections",
                     value,
                     "must be at least " + MIN_INCOMING_CONNECTIONS);
-            config.maxIncomingConnections = value;
+            settings.maxIncomingConnections = value;
             return this;
         }
 
@@ -328,19 +250,19 @@ public final class GrpcTransportConfig implements Cloneable {
          */
         public Builder maxAnswerBytes(long value) {
             require(value > 0, "maxAnswerBytes", value, "must be more than 0");
-            config.answerBudget = new AnswerBudget(value);
+            settings.answerBudget = new ReplyBudget(value);
             return this;
         }
 
         /** How many threads serve the connections; 2 by default, more than 0. */
         public Builder ioThreads(int value) {
-            config.ioThreads = positive(value, "ioThreads");
+            settings.ioThreads = positive(value, "ioThreads");
             return this;
         }
 
         /** How long a stream may stay without its first frame; 10 s by default. */
         public Builder handshakeTimeout(Duration value) {
-            config.handshakeTimeout = positive(value, "handshakeTimeout");
+            settings.handshakeTimeout(value);
             return this;
         }
 
@@ -349,13 +271,13 @@ public final class GrpcTransportConfig implements Cloneable {
          * come about; 4 s by default, the same on all nodes: a receiver gives four signs of life in that time.
          */
         public Builder silenceTimeout(Duration value) {
-            config.silenceTimeout = positive(value, "silenceTimeout");
+            settings.silenceTimeout = positive(value, "silenceTimeout");
             return this;
         }
 
         /** How long a snapshot may make no progress before its connection is given up; 30 s by default. */
         public Builder snapshotStallTimeout(Duration value) {
-            config.snapshotStallTimeout = positive(value, "snapshotStallTimeout");
+            settings.snapshotStallTimeout(value);
             return this;
         }
 
@@ -364,7 +286,7 @@ public final class GrpcTransportConfig implements Cloneable {
          * keeps for that long what it has. 1 min by default.
          */
         public Builder snapshotResumeTimeout(Duration value) {
-            config.snapshotResumeTimeout = positive(value, "snapshotResumeTimeout");
+            settings.snapshotResumeTimeout = positive(value, "snapshotResumeTimeout");
             return this;
         }
 
@@ -374,10 +296,10 @@ public final class GrpcTransportConfig implements Cloneable {
          * @throws IllegalArgumentException naming the field, its value and the rule
          */
         public GrpcTransportConfig build() {
-            GrpcTransportConfig built = config.copy();
+            GrpcSettings built = (GrpcSettings) settings.copy();
             built.check();
             built.listenAddress = HostPort.parse(listenAddress, "listenAddress");
-            return built;
+            return new GrpcTransportConfig(built);
         }
     }
 }

@@ -12,6 +12,9 @@ import dev.coracle.codec.raftify.ProposeResponse;
 import dev.coracle.codec.raftify.RequestIdArgs;
 import dev.coracle.codec.raftify.RequestIdResponse;
 import dev.coracle.raft.Message;
+import dev.coracle.transport.grpc.internal.calls.CallClient;
+import dev.coracle.transport.grpc.internal.raftify.RaftServiceMethods;
+import dev.coracle.transport.grpc.internal.wire.Payload;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
@@ -20,10 +23,10 @@ import java.util.concurrent.CompletableFuture;
  * Thread-safe. Futures fail with a {@link CallException}, in any case when the timeout is over.
  */
 public final class RaftServiceClient {
-    private final GrpcClient client;
+    private final CallClient client;
     private final String address;
 
-    RaftServiceClient(GrpcClient client, String address) {
+    RaftServiceClient(CallClient client, String address) {
         this.client = client;
         this.address = address;
     }

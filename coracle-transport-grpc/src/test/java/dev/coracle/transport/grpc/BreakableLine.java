@@ -14,43 +14,43 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** A line to a node that passes on so many bytes, then nothing more, and that can be broken. */
-final class BreakableLine implements AutoCloseable {
+public final class BreakableLine implements AutoCloseable {
     private final HostPort target;
     private final ServerSocket listening = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     private final AtomicLong passed = new AtomicLong();
     private final List<Socket> open = new ArrayList<>();
 
     /** Whether connections without gRPC end at once, as at a proxy that knows HTTP/2 alone. */
-    volatile boolean onlyGrpc;
+    public volatile boolean onlyGrpc;
 
     /** How many connections without gRPC were begun. */
-    final AtomicInteger framed = new AtomicInteger();
+    public final AtomicInteger framed = new AtomicInteger();
 
     private long limit;
 
     /** @param limit how many bytes pass towards the node before the line is broken for the first time */
-    BreakableLine(String target, long limit) throws IOException {
+    public BreakableLine(String target, long limit) throws IOException {
         this(target, limit, false);
     }
 
-    BreakableLine(String target, long limit, boolean onlyGrpc) throws IOException {
+    public BreakableLine(String target, long limit, boolean onlyGrpc) throws IOException {
         this.onlyGrpc = onlyGrpc;
         this.target = HostPort.parse(target, "target");
         this.limit = limit;
         begin(this::accept);
     }
 
-    String address() {
+    public String address() {
         return "127.0.0.1:" + listening.getLocalPort();
     }
 
     /** How many bytes have passed towards the node. */
-    long passed() {
+    public long passed() {
         return passed.get();
     }
 
     /** Breaks all connections; those that follow pass on everything. */
-    synchronized void breakOff() throws IOException {
+    public synchronized void breakOff() throws IOException {
         limit = Long.MAX_VALUE;
         notifyAll();
         for (Socket socket : open) {

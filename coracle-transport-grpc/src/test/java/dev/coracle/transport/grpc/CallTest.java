@@ -8,6 +8,11 @@ import dev.coracle.contracts.MemorySnapshotStore;
 import dev.coracle.contracts.RecordingInbound;
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.raft.Bytes;
+import dev.coracle.transport.grpc.internal.calls.CallClient;
+import dev.coracle.transport.grpc.internal.dial.Dialer;
+import dev.coracle.transport.grpc.internal.support.NetworkThreads;
+import dev.coracle.transport.grpc.internal.wire.CallRequest;
+import dev.coracle.transport.grpc.internal.wire.GrpcMethods;
 import io.grpc.InsecureChannelCredentials;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -187,17 +192,18 @@ class CallTest {
     @Test
     void aRequestEndsAlsoIfItsConnectionBreaksAfterTheThreadsForCallbacks() throws Exception {
         GrpcTransport b = open(config(2).callHandler((from, kind, request, responder) -> {}));
-        Network network = new Network(InsecureChannelCredentials.create(), 1, 1 << 20, 1);
+        NetworkThreads threads = new NetworkThreads(1);
+        Dialer dialer = new Dialer(InsecureChannelCredentials.create(), threads, 1 << 20, 1);
         try {
             CompletableFuture<byte[]> open =
-                    new GrpcClient(network, 77, 0, 1 << 20, 1).call(b.boundAddress(), 1, bytes("x"), LONG);
-            network.control.shutdown();
-            network.closeConnections(TimeUnit.SECONDS.toMillis(RecordingInbound.PATIENCE_SECONDS));
+                    new CallClient(threads, dialer, 0, 1 << 20, 1).call(77, b.boundAddress(), 1, bytes("x"), LONG);
+            threads.control.shutdown();
+            dialer.close(TimeUnit.SECONDS.toMillis(RecordingInbound.PATIENCE_SECONDS));
             assertThatThrownBy(() -> open.get(RecordingInbound.PATIENCE_SECONDS, TimeUnit.SECONDS))
                     .isInstanceOf(ExecutionException.class)
                     .hasCauseInstanceOf(CallException.class);
         } finally {
-            network.closeThreads(TimeUnit.SECONDS.toMillis(RecordingInbound.PATIENCE_SECONDS));
+            threads.close(TimeUnit.SECONDS.toMillis(RecordingInbound.PATIENCE_SECONDS));
         }
     }
 
@@ -331,7 +337,7 @@ class CallTest {
     @Test
     void damagedRequestsAreRefused() throws Exception {
         GrpcTransport b = open(config(2));
-        try (RawPeer peer = new RawPeer(b.boundAddress(), Methods.CALL)) {
+        try (RawPeer peer = new RawPeer(b.boundAddress(), GrpcMethods.CALL)) {
             assertThat(peer.send(new byte[] {0x22, 5, 1}).finish().end().getDescription())
                     .contains("CallRequest.payload");
         }

@@ -8,6 +8,10 @@ import dev.coracle.contracts.Mutations;
 import dev.coracle.contracts.RecordingInbound;
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.raft.Bytes;
+import dev.coracle.transport.grpc.internal.frames.FrameConnection;
+import dev.coracle.transport.grpc.internal.frames.FrameConnectionTest;
+import dev.coracle.transport.grpc.internal.wire.CallPart;
+import dev.coracle.transport.grpc.internal.wire.CallRequest;
 import io.grpc.InsecureChannelCredentials;
 import java.io.IOException;
 import java.net.Socket;
@@ -80,7 +84,7 @@ class FramedCallsTest {
 
     private static void untilFramed(GrpcClient client, String address) throws Exception {
         long end = System.nanoTime() + LONG.toNanos();
-        while (!client.usesFrames(address)) {
+        while (!client.calls.usesFrames(address)) {
             assertThat(System.nanoTime()).as("frames are used in time").isLessThan(end);
             client.call(address, ECHO, new byte[0], LONG).get();
         }
@@ -112,7 +116,7 @@ class FramedCallsTest {
         for (int i = 0; i < 400; i++) {
             assertThat(calls.get(i).get()).as("answer " + i).hasSize(i * (i % 40 == 0 ? 60 : 3));
         }
-        assertThat(client.usesFrames(address)).isTrue();
+        assertThat(client.calls.usesFrames(address)).isTrue();
     }
 
     @Test
@@ -128,7 +132,7 @@ class FramedCallsTest {
                         CallException.Kind.UNREACHABLE,
                         "is more than the limit of")
                 .matches(CallException::mayHaveArrived);
-        assertThat(client.usesFrames(address)).isTrue();
+        assertThat(client.calls.usesFrames(address)).isTrue();
     }
 
     @Test
@@ -240,7 +244,7 @@ class FramedCallsTest {
             assertThat(client.call(line.address(), ECHO, bytes("x"), LONG).get())
                     .isEqualTo(bytes("x"));
         }
-        assertThat(client.usesFrames(line.address())).isFalse();
+        assertThat(client.calls.usesFrames(line.address())).isFalse();
     }
 
     /** Whoever damages its requests gets an end, and everybody else goes on. */
@@ -268,6 +272,6 @@ class FramedCallsTest {
             }
         }
         assertThat(client.call(address, ECHO, bytes("x"), LONG).get()).isEqualTo(bytes("x"));
-        assertThat(client.usesFrames(address)).isTrue();
+        assertThat(client.calls.usesFrames(address)).isTrue();
     }
 }

@@ -18,13 +18,20 @@ import dev.coracle.node.StorageException;
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.raft.Message;
 import dev.coracle.raft.SnapshotMetadata;
+import dev.coracle.transport.grpc.internal.wire.Batch;
+import dev.coracle.transport.grpc.internal.wire.GrpcMethods;
+import dev.coracle.transport.grpc.internal.wire.HandshakeCodec;
+import dev.coracle.transport.grpc.internal.wire.HandshakeReply;
+import dev.coracle.transport.grpc.internal.wire.Payload;
+import dev.coracle.transport.grpc.internal.wire.SnapshotChunk;
+import dev.coracle.transport.grpc.internal.wire.SnapshotHead;
+import dev.coracle.transport.grpc.internal.wire.SnapshotReply;
 import io.grpc.Status;
 import java.io.ByteArrayInputStream;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
@@ -71,7 +78,7 @@ class GrpcPeerTest {
         return transport;
     }
 
-    private RawPeer peer(GrpcTransport transport, Methods.Method method) {
+    private RawPeer peer(GrpcTransport transport, GrpcMethods.Method method) {
         RawPeer peer = new RawPeer(transport.boundAddress(), method);
         opened.add(peer);
         return peer;
@@ -82,7 +89,7 @@ class GrpcPeerTest {
     }
 
     private static Payload hello(Handshake handshake) {
-        return Payload.of(Handshake.CODEC, handshake);
+        return Payload.of(HandshakeCodec.INSTANCE, handshake);
     }
 
     private static Payload batch(Message... messages) {
@@ -130,20 +137,20 @@ class GrpcPeerTest {
                 inbound);
         transport.removePeer(6);
         Handshake handshake = new Handshake(version, cluster, group, node, 4711, receiver, "");
-        RawPeer messages = peer(transport, Methods.MESSAGES).send(hello(handshake));
+        RawPeer messages = peer(transport, GrpcMethods.MESSAGES).send(hello(handshake));
         assertThat(messages.answer().verdict()).isEqualTo(Verdict.refused(code, text));
         assertThat(messages.end().isOk()).isTrue();
 
         Message.InstallSnapshot install = install(node, 1);
         RawPeer snapshot =
-                peer(transport, Methods.SNAPSHOT).send(Payload.of(HEADS, new SnapshotHead(handshake, install, 0)));
+                peer(transport, GrpcMethods.SNAPSHOT).send(Payload.of(HEADS, new SnapshotHead(handshake, install, 0)));
         assertThat(snapshot.snapshotAnswer().answer().verdict()).isEqualTo(Verdict.refused(code, text));
     }
 
     @Test
     void aNodeOfTheOtherDialectIsTurnedAway() throws Exception {
         GrpcTransport transport = open(config(1).dialect(Dialect.RAFT_RS), inbound);
-        RawPeer peer = peer(transport, Methods.MESSAGES).send(hello(handshake()));
+        RawPeer peer = peer(transport, GrpcMethods.MESSAGES).send(hello(handshake()));
         assertThat(peer.answer().verdict().code()).isEqualTo(RefusalCode.DIALECT);
     }
 
@@ -194,8 +201,8 @@ class GrpcPeerTest {
     @Test
     void anAcceptedStreamTellsTheIncarnationAndShowsSignsOfLife() throws Exception {
         GrpcTransport transport = open(config(1).silenceTimeout(Duration.ofMillis(200)), inbound);
-        RawPeer peer = peer(transport, Methods.MESSAGES).send(hello(handshake()));
-        assertThat(peer.answer()).isEqualTo(new Answer(Verdict.ACCEPTED, 1001, Answer.SNAPSHOTS));
+        RawPeer peer = peer(transport, GrpcMethods.MESSAGES).send(hello(handshake()));
+        assertThat(peer.answer()).isEqualTo(new HandshakeReply(Verdict.ACCEPTED, 1001, HandshakeReply.SNAPSHOTS));
         assertThat(peer.answer().verdict()).isEqualTo(Verdict.ACCEPTED);
         assertThat(peer.answer().verdict()).isEqualTo(Verdict.ACCEPTED);
     }
@@ -215,9 +222,9 @@ class GrpcPeerTest {
     @Test
     void aStreamOfTheSameNodeReplacesTheOlderOne() throws Exception {
         GrpcTransport transport = open(config(1), inbound);
-        RawPeer older = peer(transport, Methods.MESSAGES).send(hello(handshake()));
+        RawPeer older = peer(transport, GrpcMethods.MESSAGES).send(hello(handshake()));
         older.answer();
-        RawPeer newer = peer(transport, Methods.MESSAGES).send(hello(handshake()));
+        RawPeer newer = peer(transport, GrpcMethods.MESSAGES).send(hello(handshake()));
         newer.answer();
         assertThat(older.end().getDescription()).isEqualTo("node 2 opened a newer stream");
         newer.send(batch(heartbeat(2, 1, 5)));
@@ -228,10 +235,10 @@ class GrpcPeerTest {
     void streamsOfPeersAreLetInOnceTheNodeWasStarted() throws Exception {
         GrpcTransport transport = GrpcTransport.bind(config(1).build());
         opened.add(transport);
-        RawPeer early = peer(transport, Methods.MESSAGES).send(hello(handshake()));
+        RawPeer early = peer(transport, GrpcMethods.MESSAGES).send(hello(handshake()));
         assertThat(early.end().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
         transport.start(inbound);
-        assertThat(peer(transport, Methods.MESSAGES)
+        assertThat(peer(transport, GrpcMethods.MESSAGES)
                         .send(hello(handshake()))
                         .answer()
                         .verdict())
@@ -240,7 +247,7 @@ class GrpcPeerTest {
 
     private void assertStreamEnds(Payload afterHandshake, String text) throws Exception {
         GrpcTransport transport = open(config(1).maxFrameMessages(3), inbound);
-        RawPeer peer = peer(transport, Methods.MESSAGES).send(hello(handshake()));
+        RawPeer peer = peer(transport, GrpcMethods.MESSAGES).send(hello(handshake()));
         peer.answer();
         Status status = peer.send(afterHandshake).end();
         assertThat(status.getCode()).isEqualTo(Status.Code.INVALID_ARGUMENT);
@@ -297,7 +304,7 @@ class GrpcPeerTest {
     void somethingElseThanAHandshakeEndsTheStream() throws Exception {
         GrpcTransport transport = open(config(1), inbound);
         Status status =
-                peer(transport, Methods.MESSAGES).send(new byte[] {8, 1}).end();
+                peer(transport, GrpcMethods.MESSAGES).send(new byte[] {8, 1}).end();
         assertThat(status.getCode()).isEqualTo(Status.Code.INVALID_ARGUMENT);
         assertThat(status.getDescription()).contains("Handshake.magic");
     }
@@ -305,7 +312,7 @@ class GrpcPeerTest {
     @Test
     void aStreamWithoutAHandshakeEnds() throws Exception {
         GrpcTransport transport = open(config(1).handshakeTimeout(Duration.ofMillis(100)), inbound);
-        Status status = peer(transport, Methods.MESSAGES).end();
+        Status status = peer(transport, GrpcMethods.MESSAGES).end();
         assertThat(status.getCode()).isEqualTo(Status.Code.DEADLINE_EXCEEDED);
         assertThat(status.getDescription()).isEqualTo("no handshake within 100 ms");
     }
@@ -313,7 +320,7 @@ class GrpcPeerTest {
     @Test
     void aFrameAboveTheLimitEndsTheStream() throws Exception {
         GrpcTransport transport = open(config(1).maxFrameBytes(1 << 20).chunkBytes(1 << 10), inbound);
-        RawPeer peer = peer(transport, Methods.MESSAGES).send(hello(handshake()));
+        RawPeer peer = peer(transport, GrpcMethods.MESSAGES).send(hello(handshake()));
         peer.answer();
         peer.send(batch(append(2, 1, 5, new byte[1 << 20])));
         assertThat(peer.end().isOk()).isFalse();
@@ -377,7 +384,7 @@ class GrpcPeerTest {
     }
 
     private RawPeer announce(GrpcTransport transport, long size) {
-        return peer(transport, Methods.SNAPSHOT)
+        return peer(transport, GrpcMethods.SNAPSHOT)
                 .send(Payload.of(HEADS, new SnapshotHead(handshake(), install(2, 1), size)));
     }
 
@@ -389,7 +396,7 @@ class GrpcPeerTest {
 
     private static void assertHolds(RawPeer peer, byte... data) throws Exception {
         assertThat(peer.snapshotAnswer())
-                .isEqualTo(new SnapshotAnswer(new Answer(Verdict.ACCEPTED, 1001), data.length, checksum(data)));
+                .isEqualTo(new SnapshotReply(new HandshakeReply(Verdict.ACCEPTED, 1001), data.length, checksum(data)));
     }
 
     private static Payload chunk(long position, byte... data) {
@@ -471,8 +478,8 @@ class GrpcPeerTest {
         GrpcTransport transport = open(config(1).maxIncomingSnapshots(1), inbound);
         RawPeer first = snapshot(transport, 2);
         Handshake other = new Handshake(Handshake.VERSION, CLUSTER, 0, 3, 1003, 1, "");
-        RawPeer second =
-                peer(transport, Methods.SNAPSHOT).send(Payload.of(HEADS, new SnapshotHead(other, install(3, 1), 2)));
+        RawPeer second = peer(transport, GrpcMethods.SNAPSHOT)
+                .send(Payload.of(HEADS, new SnapshotHead(other, install(3, 1), 2)));
         assertThat(second.end().getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
         first.send(chunk(0, (byte) 1, (byte) 2)).send(end(2, (byte) 1, (byte) 2));
         assertHolds(first, (byte) 1, (byte) 2);
@@ -562,7 +569,7 @@ class GrpcPeerTest {
                 assertClosed(socket, garbage);
             }
         }
-        assertThat(peer(transport, Methods.MESSAGES)
+        assertThat(peer(transport, GrpcMethods.MESSAGES)
                         .send(hello(handshake()))
                         .answer()
                         .verdict())
@@ -604,9 +611,12 @@ class GrpcPeerTest {
                 }),
                 inbound);
         Handshake unlucky = new Handshake(Handshake.VERSION, CLUSTER, 0, 8, 1008, 1, "");
-        assertThat(peer(transport, Methods.MESSAGES).send(hello(unlucky)).end().getCode())
+        assertThat(peer(transport, GrpcMethods.MESSAGES)
+                        .send(hello(unlucky))
+                        .end()
+                        .getCode())
                 .isEqualTo(Status.Code.INTERNAL);
-        assertThat(peer(transport, Methods.MESSAGES)
+        assertThat(peer(transport, GrpcMethods.MESSAGES)
                         .send(hello(handshake()))
                         .answer()
                         .verdict())
@@ -635,17 +645,6 @@ class GrpcPeerTest {
         a.send(0, heartbeat(1, 2, 6));
         a.flush();
         assertThat(receiving.next().commit()).isEqualTo(6);
-    }
-
-    @Test
-    void eachHostIsNewsOnce() throws Exception {
-        NoticedHosts hosts = new NoticedHosts();
-        assertThat(hosts.isNews(InetSocketAddress.createUnresolved("127.0.0.1", 1)))
-                .isTrue();
-        assertThat(hosts.isNews(InetSocketAddress.createUnresolved("127.0.0.1", 2)))
-                .isFalse();
-        assertThat(hosts.isNews(InetSocketAddress.createUnresolved("127.0.0.2", 1)))
-                .isTrue();
     }
 
     @Test

@@ -10,10 +10,10 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
-class GrpcTransportTest extends TransportContract {
-    static final long CLUSTER = 77;
+public class GrpcTransportTest extends TransportContract {
+    public static final long CLUSTER = 77;
 
-    static GrpcTransportConfig.Builder config(long id, String address, SnapshotStore snapshots) {
+    public static GrpcTransportConfig.Builder config(long id, String address, SnapshotStore snapshots) {
         return GrpcTransportConfig.builder()
                 .id(id)
                 .clusterId(CLUSTER)

@@ -19,6 +19,16 @@ import dev.coracle.contracts.Mutations;
 import dev.coracle.contracts.RecordingInbound;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.Message;
+import dev.coracle.transport.grpc.internal.raftify.RaftServiceMethods;
+import dev.coracle.transport.grpc.internal.wire.Batch;
+import dev.coracle.transport.grpc.internal.wire.CallPart;
+import dev.coracle.transport.grpc.internal.wire.CallRequest;
+import dev.coracle.transport.grpc.internal.wire.GrpcMethods;
+import dev.coracle.transport.grpc.internal.wire.HandshakeCodec;
+import dev.coracle.transport.grpc.internal.wire.HandshakeReply;
+import dev.coracle.transport.grpc.internal.wire.SnapshotChunk;
+import dev.coracle.transport.grpc.internal.wire.SnapshotHead;
+import dev.coracle.transport.grpc.internal.wire.SnapshotReply;
 import io.grpc.Status;
 import java.util.List;
 import java.util.zip.CRC32C;
@@ -74,13 +84,13 @@ class HostileStreamsTest {
     @Test
     void everyFormatIsAValueOrARefusal() {
         Mutations mutations = new Mutations("our own streams", SEED);
-        mutate(mutations, Handshake.CODEC, handshake(2));
+        mutate(mutations, HandshakeCodec.INSTANCE, handshake(2));
         mutate(mutations, BATCHES, batch());
         mutate(mutations, HEADS, head());
         mutate(mutations, SnapshotChunk.CODEC, new SnapshotChunk(Bytes.of(DATA), false, 0, 5));
         mutate(mutations, SnapshotChunk.CODEC, end());
-        mutate(mutations, Answer.CODEC, new Answer(Verdict.refused(RefusalCode.CLUSTER, "no"), 7));
-        mutate(mutations, SnapshotAnswer.CODEC, new SnapshotAnswer(new Answer(Verdict.ACCEPTED, 7), 3, 4));
+        mutate(mutations, HandshakeReply.CODEC, new HandshakeReply(Verdict.refused(RefusalCode.CLUSTER, "no"), 7));
+        mutate(mutations, SnapshotReply.CODEC, new SnapshotReply(new HandshakeReply(Verdict.ACCEPTED, 7), 3, 4));
         mutate(mutations, CallRequest.CODEC, new CallRequest(CLUSTER, 2, 3, Bytes.of(DATA)));
         mutate(
                 mutations,
@@ -91,21 +101,21 @@ class HostileStreamsTest {
     }
 
     /** A call that a stranger makes: what it sends, of which one is damaged. */
-    private record Call(Methods.Method method, List<byte[]> frames) {}
+    private record Call(GrpcMethods.Method method, List<byte[]> frames) {}
 
     private static List<Call> calls() {
-        byte[] hello = Handshake.CODEC.encode(handshake(2));
+        byte[] hello = HandshakeCodec.INSTANCE.encode(handshake(2));
         byte[] batch = BATCHES.encode(batch());
         return List.of(
-                new Call(Methods.MESSAGES, List.of(hello, batch, batch)),
+                new Call(GrpcMethods.MESSAGES, List.of(hello, batch, batch)),
                 new Call(
-                        Methods.SNAPSHOT,
+                        GrpcMethods.SNAPSHOT,
                         List.of(
                                 HEADS.encode(head()),
                                 SnapshotChunk.CODEC.encode(new SnapshotChunk(Bytes.of(DATA), false, 0, 0)),
                                 SnapshotChunk.CODEC.encode(end()))),
                 new Call(
-                        Methods.CALL,
+                        GrpcMethods.CALL,
                         List.of(CallRequest.CODEC.encode(new CallRequest(CLUSTER, 2, 3, Bytes.of(DATA))))),
                 new Call(RaftServiceMethods.SEND_MESSAGE, List.of(MESSAGES.encode(append(2, 1, 10, DATA)))),
                 new Call(
@@ -143,9 +153,9 @@ class HostileStreamsTest {
                     }
                 }
             }
-            try (RawPeer other = new RawPeer(transport.boundAddress(), Methods.MESSAGES)) {
+            try (RawPeer other = new RawPeer(transport.boundAddress(), GrpcMethods.MESSAGES)) {
                 inbound.messages.clear();
-                other.send(Handshake.CODEC.encode(handshake(3)));
+                other.send(HandshakeCodec.INSTANCE.encode(handshake(3)));
                 assertThat(other.answer().verdict()).isEqualTo(Verdict.ACCEPTED);
                 other.send(BATCHES.encode(new Batch(0, List.of(heartbeat(3, 1, 77)), List.of())));
                 assertThat(inbound.next()).isEqualTo(heartbeat(3, 1, 77));

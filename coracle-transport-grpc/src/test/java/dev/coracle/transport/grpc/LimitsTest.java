@@ -7,6 +7,10 @@ import dev.coracle.contracts.MemorySnapshotStore;
 import dev.coracle.contracts.RecordingInbound;
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.raft.Bytes;
+import dev.coracle.transport.grpc.internal.frames.FrameConnection;
+import dev.coracle.transport.grpc.internal.frames.FrameConnectionTest;
+import dev.coracle.transport.grpc.internal.wire.CallPart;
+import dev.coracle.transport.grpc.internal.wire.CallRequest;
 import io.grpc.InsecureChannelCredentials;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -96,11 +100,11 @@ class LimitsTest {
 
     private static GrpcClient connected(GrpcClient client, String address, boolean frames) throws Exception {
         if (!frames) {
-            client.endFrames();
+            client.calls.endFrames();
         }
         do {
             client.call(address, ECHO, NOTHING, LONG).get();
-        } while (frames && !client.usesFrames(address));
+        } while (frames && !client.calls.usesFrames(address));
         return client;
     }
 
@@ -125,7 +129,7 @@ class LimitsTest {
     private static void send(Socket socket, CallPart part) throws IOException {
         byte[] frame = CallPart.CODEC.encode(List.of(part));
         DataOutputStream out = new DataOutputStream(socket.getOutputStream());
-        out.write(FrameConnection.MESSAGE);
+        out.write(0); // The frame kind of a message.
         out.writeInt(frame.length);
         out.write(frame);
     }
@@ -156,7 +160,7 @@ class LimitsTest {
             socket(address);
         }
         GrpcClient late = client();
-        late.endFrames();
+        late.calls.endFrames();
         assertOverloaded(late.call(address, COMMAND, NOTHING, LONG), "connections of more clients");
         assertThat(commands).hasValue(0);
         assertThat(late.call(address, JOIN, NOTHING, LONG)).succeedsWithin(LONG);

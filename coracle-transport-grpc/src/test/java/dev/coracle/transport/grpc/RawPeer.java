@@ -2,6 +2,13 @@ package dev.coracle.transport.grpc;
 
 import dev.coracle.contracts.RecordingInbound;
 import dev.coracle.node.transport.HostPort;
+import dev.coracle.transport.grpc.internal.dial.Dialer;
+import dev.coracle.transport.grpc.internal.frames.FrameConnection;
+import dev.coracle.transport.grpc.internal.support.NetworkThreads;
+import dev.coracle.transport.grpc.internal.wire.GrpcMethods;
+import dev.coracle.transport.grpc.internal.wire.HandshakeReply;
+import dev.coracle.transport.grpc.internal.wire.Payload;
+import dev.coracle.transport.grpc.internal.wire.SnapshotReply;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.InsecureChannelCredentials;
@@ -14,20 +21,20 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.Function;
 
 /** Somebody who calls a node and says whatever a test wants. */
-final class RawPeer implements AutoCloseable {
-    final BlockingQueue<byte[]> answers = new LinkedBlockingQueue<>();
-    final BlockingQueue<Status> end = new LinkedBlockingQueue<>();
-    private final Network network;
+public final class RawPeer implements AutoCloseable {
+    public final BlockingQueue<byte[]> answers = new LinkedBlockingQueue<>();
+    public final BlockingQueue<Status> end = new LinkedBlockingQueue<>();
+    private final NetworkThreads threads = new NetworkThreads(1);
+    private final Dialer dialer = new Dialer(InsecureChannelCredentials.create(), threads, 64 << 20, 4);
     private final ClientCall<Payload, byte[]> call;
 
     /** One that calls over gRPC. */
-    RawPeer(String address, Methods.Method method) {
-        this(newNetwork(), network -> network.channel(address).newCall(method.client, CallOptions.DEFAULT));
+    public RawPeer(String address, GrpcMethods.Method method) {
+        this(dialer -> dialer.channel(address).newCall(method.client, CallOptions.DEFAULT));
     }
 
-    private RawPeer(Network network, Function<Network, ClientCall<Payload, byte[]>> opener) {
-        this.network = network;
-        call = opener.apply(network);
+    private RawPeer(Function<Dialer, ClientCall<Payload, byte[]>> opener) {
+        call = opener.apply(dialer);
         call.start(
                 new ClientCall.Listener<>() {
                     @Override
@@ -45,52 +52,47 @@ final class RawPeer implements AutoCloseable {
     }
 
     /** One that sends frames without gRPC. */
-    static RawPeer framed(String address) {
+    public static RawPeer framed(String address) {
         HostPort target = HostPort.parse(address, "address");
         SocketAddress socket = new InetSocketAddress(target.host(), target.port());
         return new RawPeer(
-                newNetwork(),
-                network -> new FramedClientCall(network, socket, target, FrameConnection.PREFACE, 64 << 20));
+                dialer -> dialer.newFramedCall(socket, address, FrameConnection.PREFACE, 64 << 20, Runnable::run));
     }
 
-    private static Network newNetwork() {
-        return new Network(InsecureChannelCredentials.create(), 1, 64 << 20, 4);
-    }
-
-    RawPeer send(Payload payload) {
+    public RawPeer send(Payload payload) {
         call.sendMessage(payload);
         return this;
     }
 
-    RawPeer send(byte... bytes) {
+    public RawPeer send(byte... bytes) {
         return send(Payload.of(bytes));
     }
 
-    RawPeer finish() {
+    public RawPeer finish() {
         call.halfClose();
         return this;
     }
 
-    Answer answer() throws Exception {
-        return Answer.CODEC.decode(RecordingInbound.next(answers));
+    public HandshakeReply answer() throws Exception {
+        return HandshakeReply.CODEC.decode(RecordingInbound.next(answers));
     }
 
-    SnapshotAnswer snapshotAnswer() throws Exception {
-        return SnapshotAnswer.CODEC.decode(RecordingInbound.next(answers));
+    public SnapshotReply snapshotAnswer() throws Exception {
+        return SnapshotReply.CODEC.decode(RecordingInbound.next(answers));
     }
 
     /** Breaks the connection off. */
-    void breakOff() {
+    public void breakOff() {
         call.cancel("broken off by a test", null);
     }
 
-    Status end() throws InterruptedException {
+    public Status end() throws InterruptedException {
         return RecordingInbound.next(end);
     }
 
     @Override
     public void close() {
-        network.closeConnections(500);
-        network.closeThreads(500);
+        dialer.close(500);
+        threads.close(500);
     }
 }

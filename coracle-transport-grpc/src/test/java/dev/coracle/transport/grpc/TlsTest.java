@@ -12,6 +12,7 @@ import dev.coracle.contracts.RecordingInbound;
 import dev.coracle.contracts.TransportContract;
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.raft.Message;
+import dev.coracle.transport.grpc.internal.frames.FrameConnectionTest;
 import io.grpc.ChannelCredentials;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ServerCredentials;
@@ -232,7 +233,7 @@ class TlsTest {
         boolean framed = false;
         while (!framed) {
             assertThat(System.nanoTime()).as("requests leave in frames in time").isLessThan(end);
-            framed = a.client().usesFrames(b.boundAddress());
+            framed = a.client().calls.usesFrames(b.boundAddress());
             assertThat(a.call(b.boundAddress(), 0, request, patience).get()).isEqualTo(request);
         }
     }

@@ -27,7 +27,7 @@ public final class HttpTransport implements Transport {
     /** How long each of the steps of closing may take; they end at once unless something hangs. */
     private static final long CLOSE_MILLIS = 500;
 
-    private final HttpTransportConfig config;
+    private final HttpSettings config;
     private final TransportContext context;
     private final Peers peers;
     private final HttpServer server;
@@ -37,7 +37,7 @@ public final class HttpTransport implements Transport {
 
     private boolean closed;
 
-    private HttpTransport(HttpTransportConfig config) throws IOException {
+    private HttpTransport(HttpSettings config) throws IOException {
         this.config = config;
         context = new TransportContext(config);
         peers = new Peers(context);
@@ -56,7 +56,7 @@ public final class HttpTransport implements Transport {
      * @throws IOException if the address cannot be bound
      */
     public static HttpTransport bind(HttpTransportConfig config) throws IOException {
-        return new HttpTransport(config);
+        return new HttpTransport(config.settings);
     }
 
     /** Where it listens, {@code host:port}, with the port that the system chose if it was asked to. */
@@ -66,7 +66,7 @@ public final class HttpTransport implements Transport {
 
     /** The most bytes of data and context that an entry may have; longer ones must be refused when proposed. */
     public int maxEntryBytes() {
-        return config.maxFrameBytes - 2 * HttpTransportConfig.OVERHEAD_BYTES;
+        return config.maxFrameBytes - 2 * HttpSettings.OVERHEAD_BYTES;
     }
 
     /** Whether the last thing that was tried with a peer worked. Any thread may ask. */

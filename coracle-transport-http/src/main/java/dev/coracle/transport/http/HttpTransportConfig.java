@@ -1,91 +1,26 @@
 package dev.coracle.transport.http;
 
 import static dev.coracle.node.transport.Checks.positive;
-import static dev.coracle.node.transport.Checks.present;
-import static dev.coracle.node.transport.Checks.require;
 
 import dev.coracle.node.SnapshotStore;
-import dev.coracle.node.transport.HostPort;
+import dev.coracle.node.transport.TransportSettings;
 import io.netty.handler.ssl.SslContext;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /** How an {@link HttpTransport} behaves. Built by {@link #builder}, which checks every value; immutable. */
 public final class HttpTransportConfig implements Cloneable {
     /** The default of {@link Builder#maxFrameBytes}: 16 MiB. */
-    public static final int DEFAULT_MAX_FRAME_BYTES = 16 << 20;
+    public static final int DEFAULT_MAX_FRAME_BYTES = TransportSettings.DEFAULT_MAX_FRAME_BYTES;
 
     /** The default of {@link Builder#maxSnapshotMessageBytes}: 256 MiB. */
-    public static final int DEFAULT_MAX_SNAPSHOT_MESSAGE_BYTES = 256 << 20;
+    public static final int DEFAULT_MAX_SNAPSHOT_MESSAGE_BYTES = TransportSettings.DEFAULT_MAX_SNAPSHOT_MESSAGE_BYTES;
 
-    /** More bytes than a message needs beside its one entry. */
-    static final int OVERHEAD_BYTES = 1024;
+    final HttpSettings settings;
 
-    private static final int LEAST_FRAME_BYTES = 4 * OVERHEAD_BYTES;
-
-    long id;
-    long group;
-    long clusterId;
-    List<String> advertisedUrls = List.of();
-
-    @SuppressWarnings("NullAway.Init") // build() sets it.
-    HostPort listenAddress;
-
-    @SuppressWarnings("NullAway.Init") // build() refuses null.
-    SnapshotStore snapshots;
-
-    @SuppressWarnings("NullAway.Init") // build() refuses null.
-    InstantSource clock;
-
-    @Nullable
-    SslContext serverTls;
-
-    @Nullable
-    SslContext clientTls;
-
-    Admission admission = Admission.OPEN;
-    TransportListener listener = TransportListener.NONE;
-    boolean snapshotsInMessages = true;
-    boolean tellRemoved;
-    int maxFrameBytes = DEFAULT_MAX_FRAME_BYTES;
-    int maxSnapshotMessageBytes = DEFAULT_MAX_SNAPSHOT_MESSAGE_BYTES;
-    long maxQueueBytes = 32L << 20;
-    int maxQueueMessages = 65_536;
-    int maxPosts = 64;
-    int chunkBytes = 256 << 10;
-    int maxIncomingSnapshots = 4;
-    int maxConnections = 1_024;
-    Duration handshakeTimeout = Duration.ofSeconds(10);
-    Duration silenceTimeout = Duration.ofSeconds(5);
-    Duration snapshotStallTimeout = Duration.ofSeconds(30);
-    Duration redialInterval = Duration.ofMillis(100);
-
-    private HttpTransportConfig() {}
-
-    /** These values as they are now; the builder may change its own. */
-    private HttpTransportConfig copy() {
-        try {
-            return (HttpTransportConfig) clone();
-        } catch (CloneNotSupportedException e) {
-            throw new AssertionError(e);
-        }
-    }
-
-    private void check() {
-        require(
-                (serverTls == null) == (clientTls == null),
-                "serverTls and clientTls",
-                "",
-                "must be given both or not at all: all members of a cluster speak TLS, or none does");
-        present(snapshots, "snapshots");
-        present(clock, "clock");
-        require(id != 0, "id", id, "must not be 0, which means no node");
-        for (String url : advertisedUrls) {
-            PeerAddress.parse(url, serverTls != null, "advertisedUrls");
-            require(url.contains("://"), "advertisedUrls", url, "must be a URL");
-        }
+    private HttpTransportConfig(HttpSettings settings) {
+        this.settings = settings;
     }
 
     /** A builder with the defaults. Id, cluster id, listen address, snapshot store and clock have none. */
@@ -93,33 +28,28 @@ public final class HttpTransportConfig implements Cloneable {
         return new Builder();
     }
 
-    /** Whether the peers are spoken to in TLS. */
-    boolean tls() {
-        return clientTls != null;
-    }
-
     /** Collects the values. */
     public static final class Builder {
-        private final HttpTransportConfig config = new HttpTransportConfig();
+        private final HttpSettings settings = new HttpSettings();
         private String listenAddress = "";
 
         private Builder() {}
 
         /** This node's id; not 0. */
         public Builder id(long value) {
-            config.id = value;
+            settings.id = value;
             return this;
         }
 
         /** The one group that is carried; 0 by default. It is not told: all nodes must mean the same. */
         public Builder group(long value) {
-            config.group = value;
+            settings.group = value;
             return this;
         }
 
         /** The cluster; 0x1000 in raftexample. */
         public Builder clusterId(long value) {
-            config.clusterId = value;
+            settings.clusterId = value;
             return this;
         }
 
@@ -134,19 +64,19 @@ public final class HttpTransportConfig implements Cloneable {
          * none by default, as raftexample does.
          */
         public Builder advertisedUrls(List<String> value) {
-            config.advertisedUrls = List.copyOf(value);
+            settings.advertisedUrls = List.copyOf(value);
             return this;
         }
 
         /** Where snapshots are read and stored. */
         public Builder snapshots(SnapshotStore value) {
-            config.snapshots = value;
+            settings.snapshots = value;
             return this;
         }
 
         /** The time of day, which answers carry. Nothing depends on it. */
         public Builder clock(InstantSource value) {
-            config.clock = value;
+            settings.clock = value;
             return this;
         }
 
@@ -155,25 +85,25 @@ public final class HttpTransportConfig implements Cloneable {
          * certificate here ({@code ClientAuth.REQUIRE}), and {@link #admission} must compare it with the id.
          */
         public Builder serverTls(SslContext value) {
-            config.serverTls = value;
+            settings.serverTls = value;
             return this;
         }
 
         /** TLS for those who are called; without, by default. */
         public Builder clientTls(SslContext value) {
-            config.clientTls = value;
+            settings.clientTls = value;
             return this;
         }
 
         /** Who may talk to this node; everybody, by default. */
         public Builder admission(Admission value) {
-            config.admission = value;
+            settings.admission = value;
             return this;
         }
 
         /** Who hears what happens; nobody by default. */
         public Builder listener(TransportListener value) {
-            config.listener = value;
+            settings.listener = value;
             return this;
         }
 
@@ -183,7 +113,7 @@ public final class HttpTransportConfig implements Cloneable {
          * are taken always.
          */
         public Builder snapshotsInMessages(boolean value) {
-            config.snapshotsInMessages = value;
+            settings.snapshotsInMessages = value;
             return this;
         }
 
@@ -192,7 +122,7 @@ public final class HttpTransportConfig implements Cloneable {
          * default it hears what a stranger hears, as from a raftexample.
          */
         public Builder tellRemoved(boolean value) {
-            config.tellRemoved = value;
+            settings.tellRemoved = value;
             return this;
         }
 
@@ -201,8 +131,7 @@ public final class HttpTransportConfig implements Cloneable {
          * nodes. A message of one entry must fit: see {@link HttpTransport#maxEntryBytes}. Go nodes have no such limit.
          */
         public Builder maxFrameBytes(int value) {
-            require(value >= LEAST_FRAME_BYTES, "maxFrameBytes", value, "must be at least " + LEAST_FRAME_BYTES);
-            config.maxFrameBytes = value;
+            settings.maxFrameBytes(value);
             return this;
         }
 
@@ -211,38 +140,37 @@ public final class HttpTransportConfig implements Cloneable {
          * 0. It is kept in memory, and no second one longer than a frame is taken at the same time.
          */
         public Builder maxSnapshotMessageBytes(int value) {
-            config.maxSnapshotMessageBytes = positive(value, "maxSnapshotMessageBytes");
+            settings.maxSnapshotMessageBytes = positive(value, "maxSnapshotMessageBytes");
             return this;
         }
 
         /** The most bytes of messages that wait for one peer; 32 MiB by default, more than 0. */
         public Builder maxQueueBytes(long value) {
-            require(value > 0, "maxQueueBytes", value, "must be more than 0");
-            config.maxQueueBytes = value;
+            settings.maxQueueBytes(value);
             return this;
         }
 
         /** The most messages that wait for one peer; 65,536 by default, more than 0. */
         public Builder maxQueueMessages(int value) {
-            config.maxQueueMessages = positive(value, "maxQueueMessages");
+            settings.maxQueueMessages(value);
             return this;
         }
 
         /** The most messages that wait to be posted to a peer that has opened no stream; 64 by default, more than 0. */
         public Builder maxPosts(int value) {
-            config.maxPosts = positive(value, "maxPosts");
+            settings.maxPosts = positive(value, "maxPosts");
             return this;
         }
 
         /** The pieces in which a snapshot is read and sent, in bytes; 256 KiB by default, more than 0. */
         public Builder chunkBytes(int value) {
-            config.chunkBytes = positive(value, "chunkBytes");
+            settings.chunkBytes(value);
             return this;
         }
 
         /** How many snapshots may arrive at once; 4 by default, more than 0. */
         public Builder maxIncomingSnapshots(int value) {
-            config.maxIncomingSnapshots = positive(value, "maxIncomingSnapshots");
+            settings.maxIncomingSnapshots(value);
             return this;
         }
 
@@ -252,13 +180,13 @@ public final class HttpTransportConfig implements Cloneable {
          * closing connections that carry neither streams nor posts.
          */
         public Builder maxConnections(int value) {
-            config.maxConnections = positive(value, "maxConnections");
+            settings.maxConnections = positive(value, "maxConnections");
             return this;
         }
 
         /** How long a connection may stay without a first request; 10 s by default. */
         public Builder handshakeTimeout(Duration value) {
-            config.handshakeTimeout = positive(value, "handshakeTimeout");
+            settings.handshakeTimeout(value);
             return this;
         }
 
@@ -267,19 +195,19 @@ public final class HttpTransportConfig implements Cloneable {
          * given up; 5 s by default, as in etcd. Streams from this node carry a sign of life three times in that time.
          */
         public Builder silenceTimeout(Duration value) {
-            config.silenceTimeout = positive(value, "silenceTimeout");
+            settings.silenceTimeout = positive(value, "silenceTimeout");
             return this;
         }
 
         /** How long a snapshot may make no progress before it is given up; 30 s by default. */
         public Builder snapshotStallTimeout(Duration value) {
-            config.snapshotStallTimeout = positive(value, "snapshotStallTimeout");
+            settings.snapshotStallTimeout(value);
             return this;
         }
 
         /** How long to wait before a stream is asked for again; 100 ms by default, as in etcd. */
         public Builder redialInterval(Duration value) {
-            config.redialInterval = positive(value, "redialInterval");
+            settings.redialInterval = positive(value, "redialInterval");
             return this;
         }
 
@@ -289,10 +217,10 @@ public final class HttpTransportConfig implements Cloneable {
          * @throws IllegalArgumentException naming the field, its value and the rule
          */
         public HttpTransportConfig build() {
-            HttpTransportConfig built = config.copy();
+            HttpSettings built = (HttpSettings) settings.copy();
             built.check();
             built.listenAddress = PeerAddress.parse(listenAddress, built.serverTls != null, "listenAddress");
-            return built;
+            return new HttpTransportConfig(built);
         }
     }
 }

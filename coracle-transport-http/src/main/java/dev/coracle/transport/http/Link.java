@@ -62,7 +62,7 @@ final class Link {
     /** Gathers a message for the next flush, and returns whether it is the first. Called by the node's loop only. */
     boolean send(Message message) {
         int size = context.messages.sizeOf(message);
-        int most = context.config.maxFrameBytes - HttpTransportConfig.OVERHEAD_BYTES;
+        int most = context.config.maxFrameBytes - HttpSettings.OVERHEAD_BYTES;
         if (size > most) {
             LOG.error(
                     "{}: a {} of {} bytes is more than the limit of {} and cannot be sent",
@@ -91,7 +91,7 @@ final class Link {
     /** Queues one message from outside of the loop; false if there is no room. */
     boolean offer(Message message) {
         int size = context.messages.sizeOf(message);
-        if (size > context.config.maxFrameBytes - HttpTransportConfig.OVERHEAD_BYTES || !backlog.reserve(size)) {
+        if (size > context.config.maxFrameBytes - HttpSettings.OVERHEAD_BYTES || !backlog.reserve(size)) {
             return false;
         }
         context.run(() -> enqueue(List.of(new Queued(message, size))));

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class TransportContext {
     private static final int DISK_THREADS = 2;
 
-    final HttpTransportConfig config;
+    final HttpSettings config;
     final Codec<Message> messages = EtcdCodec.INSTANCE.messages();
 
     /** The one thread of all connections; what belongs to it needs no locks. */
@@ -42,7 +42,7 @@ final class TransportContext {
     private volatile @Nullable Inbound inbound;
     private volatile boolean closed;
 
-    TransportContext(HttpTransportConfig config) {
+    TransportContext(HttpSettings config) {
         this.config = config;
         connections = new ConnectionLimit(config.maxConnections);
         loop = group.next();

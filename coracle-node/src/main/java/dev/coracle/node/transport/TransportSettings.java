@@ -1,0 +1,118 @@
+package dev.coracle.node.transport;
+
+import static dev.coracle.node.transport.Checks.positive;
+import static dev.coracle.node.transport.Checks.present;
+import static dev.coracle.node.transport.Checks.require;
+
+import dev.coracle.node.SnapshotStore;
+import java.time.Duration;
+
+/**
+ * The settings that all transports have, with their defaults and checks. A transport's builder fills in one instance
+ * and hands the transport a copy, which is not modified afterwards.
+ */
+public abstract class TransportSettings implements Cloneable {
+    /** The default of {@link #maxFrameBytes}. */
+    public static final int DEFAULT_MAX_FRAME_BYTES = 16 << 20;
+
+    /** The default of {@link #maxSnapshotMessageBytes}. */
+    public static final int DEFAULT_MAX_SNAPSHOT_MESSAGE_BYTES = 256 << 20;
+
+    /** The default of {@link #maxIncomingSnapshots}. */
+    public static final int DEFAULT_MAX_SNAPSHOTS = 4;
+
+    private static final int MIN_FRAME_BYTES = 4 << 10;
+
+    /** This node's id. */
+    public long id;
+
+    /** The only group that the transport carries. */
+    public long group;
+
+    /** The cluster's id. */
+    public long clusterId;
+
+    /** The address of the port. */
+    @SuppressWarnings("NullAway.Init") // The builder sets it.
+    public HostPort listenAddress;
+
+    /** Where snapshots are read and stored. */
+    @SuppressWarnings("NullAway.Init") // check() refuses null.
+    public SnapshotStore snapshots;
+
+    /** The size limit of a frame. */
+    public int maxFrameBytes = DEFAULT_MAX_FRAME_BYTES;
+
+    /** The limit for the bytes queued for one peer. */
+    public long maxQueueBytes = 32L << 20;
+
+    /** The limit for the messages queued for one peer. */
+    public int maxQueueMessages = 65_536;
+
+    /** The size of a snapshot's chunks. */
+    public int chunkBytes = 256 << 10;
+
+    /** How many snapshots may arrive at once. */
+    public int maxIncomingSnapshots = DEFAULT_MAX_SNAPSHOTS;
+
+    /** How long a new connection may stay silent. */
+    public Duration handshakeTimeout = Duration.ofSeconds(10);
+
+    /** How long a snapshot transfer may make no progress. */
+    public Duration snapshotStallTimeout = Duration.ofSeconds(30);
+
+    /** The size limit of a snapshot that travels inside a message. */
+    public int maxSnapshotMessageBytes = DEFAULT_MAX_SNAPSHOT_MESSAGE_BYTES;
+
+    /** Checks and sets {@link #maxFrameBytes}. */
+    public final void maxFrameBytes(int value) {
+        require(value >= MIN_FRAME_BYTES, "maxFrameBytes", value, "must be at least " + MIN_FRAME_BYTES);
+        maxFrameBytes = value;
+    }
+
+    /** Checks and sets {@link #maxQueueBytes}. */
+    public final void maxQueueBytes(long value) {
+        require(value > 0, "maxQueueBytes", value, "must be more than 0");
+        maxQueueBytes = value;
+    }
+
+    /** Checks and sets {@link #maxQueueMessages}. */
+    public final void maxQueueMessages(int value) {
+        maxQueueMessages = positive(value, "maxQueueMessages");
+    }
+
+    /** Checks and sets {@link #chunkBytes}. */
+    public final void chunkBytes(int value) {
+        chunkBytes = positive(value, "chunkBytes");
+    }
+
+    /** Checks and sets {@link #maxIncomingSnapshots}. */
+    public final void maxIncomingSnapshots(int value) {
+        maxIncomingSnapshots = positive(value, "maxIncomingSnapshots");
+    }
+
+    /** Checks and sets {@link #handshakeTimeout}. */
+    public final void handshakeTimeout(Duration value) {
+        handshakeTimeout = positive(value, "handshakeTimeout");
+    }
+
+    /** Checks and sets {@link #snapshotStallTimeout}. */
+    public final void snapshotStallTimeout(Duration value) {
+        snapshotStallTimeout = positive(value, "snapshotStallTimeout");
+    }
+
+    /** Checks the required values and the rules that span several values. */
+    public void check() {
+        present(snapshots, "snapshots");
+        require(id != 0, "id", id, "must not be 0, which means no node");
+    }
+
+    /** Returns a copy of the same class, which later changes of the builder do not affect. */
+    public final TransportSettings copy() {
+        try {
+            return (TransportSettings) clone();
+        } catch (CloneNotSupportedException e) {
+            throw new AssertionError(e);
+        }
+    }
+}

@@ -1,0 +1,139 @@
+package dev.coracle.transport.grpc.internal.frames;
+
+import dev.coracle.node.transport.HostPort;
+import io.grpc.ChannelCredentials;
+import io.grpc.ServerCredentials;
+import io.grpc.TlsChannelCredentials;
+import io.grpc.TlsServerCredentials;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.handler.ssl.SslProvider;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.EnumSet;
+import java.util.List;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.TrustManager;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * TLS for a {@link FrameConnection}, with the certificates that gRPC has. The caller names the frames in ALPN (RFC 7301),
+ * where the port finds them before TLS begins: gRPC does a handshake of its own.
+ */
+public final class FrameTls {
+    private static final String PROTOCOL = "coracle";
+
+    /** How a ClientHello names this protocol alone: the extension's type, three lengths, and the name. */
+    private static final byte[] EXTENSION = ("\0\20\0\12\0\10\7" + PROTOCOL).getBytes(StandardCharsets.US_ASCII);
+
+    /** What a TLS record begins with: its type, the version, and the length of the rest (RFC 8446 §5.1). */
+    private static final int RECORD_HEAD_BYTES = 5;
+
+    private static final int LENGTH_OFFSET = 3;
+
+    private final SslContext context;
+
+    private FrameTls(SslContext context) {
+        this.context = context;
+    }
+
+    /** TLS for the port; null if the credentials are of a kind that cannot be read. */
+    public static @Nullable FrameTls of(ServerCredentials credentials) {
+        if (!(credentials instanceof TlsServerCredentials tls)
+                || !tls.incomprehensible(EnumSet.of(
+                                TlsServerCredentials.Feature.MTLS, TlsServerCredentials.Feature.CUSTOM_MANAGERS))
+                        .isEmpty()) {
+            return null;
+        }
+        List<KeyManager> keys = tls.getKeyManagers();
+        try {
+            SslContextBuilder builder = keys != null
+                    ? SslContextBuilder.forServer(keys.get(0))
+                    : SslContextBuilder.forServer(
+                            stream(tls.getCertificateChain()),
+                            stream(tls.getPrivateKey()),
+                            tls.getPrivateKeyPassword());
+            builder.clientAuth(ClientAuth.valueOf(tls.getClientAuth().name()));
+            return new FrameTls(build(builder, tls.getTrustManagers(), tls.getRootCertificates()));
+        } catch (IOException | RuntimeException e) {
+            // gRPC refuses the same credentials, and says why.
+            return null;
+        }
+    }
+
+    /** TLS towards other nodes; null if the credentials are of a kind that cannot be read. */
+    public static @Nullable FrameTls of(ChannelCredentials credentials) {
+        if (!(credentials instanceof TlsChannelCredentials tls)
+                || !tls.incomprehensible(EnumSet.of(
+                                TlsChannelCredentials.Feature.MTLS, TlsChannelCredentials.Feature.CUSTOM_MANAGERS))
+                        .isEmpty()) {
+            return null;
+        }
+        List<KeyManager> keys = tls.getKeyManagers();
+        try {
+            SslContextBuilder builder = SslContextBuilder.forClient();
+            if (keys != null) {
+                builder.keyManager(keys.get(0));
+            } else if (tls.getPrivateKey() != null) {
+                builder.keyManager(
+                        stream(tls.getCertificateChain()), stream(tls.getPrivateKey()), tls.getPrivateKeyPassword());
+            }
+            return new FrameTls(build(builder, tls.getTrustManagers(), tls.getRootCertificates()));
+        } catch (IOException | RuntimeException e) {
+            return null;
+        }
+    }
+
+    private static SslContext build(
+            SslContextBuilder builder, @Nullable List<TrustManager> trusted, byte @Nullable [] roots)
+            throws IOException {
+        if (trusted != null) {
+            builder.trustManager(trusted.get(0));
+        } else if (roots != null) {
+            builder.trustManager(stream(roots));
+        }
+        return builder.sslProvider(SslProvider.JDK).build();
+    }
+
+    private static InputStream stream(byte[] bytes) {
+        return new ByteArrayInputStream(bytes);
+    }
+
+    /** Tells whether the first record of a connection has come whole. */
+    public static boolean hasFirstRecord(ByteBuf in) {
+        return in.readableBytes() >= RECORD_HEAD_BYTES
+                && in.readableBytes() >= RECORD_HEAD_BYTES + in.getUnsignedShort(in.readerIndex() + LENGTH_OFFSET);
+    }
+
+    /** Tells whether whoever sent a ClientHello wants to send frames. */
+    public static boolean isNamedIn(ByteBuf hello) {
+        return ByteBufUtil.indexOf(Unpooled.wrappedBuffer(EXTENSION), hello) >= 0;
+    }
+
+    /** The port's side of a connection. */
+    public SslHandler newServerHandler() {
+        return named(context.newHandler(ByteBufAllocator.DEFAULT), null);
+    }
+
+    /** The caller's side of a connection to a host, whose certificate must be for that name. */
+    public SslHandler newClientHandler(HostPort address) {
+        return named(context.newHandler(ByteBufAllocator.DEFAULT, address.host(), address.port()), "HTTPS");
+    }
+
+    private static SslHandler named(SslHandler handler, @Nullable String identification) {
+        SSLParameters parameters = handler.engine().getSSLParameters();
+        parameters.setApplicationProtocols(new String[] {PROTOCOL});
+        parameters.setEndpointIdentificationAlgorithm(identification);
+        handler.engine().setSSLParameters(parameters);
+        return handler;
+    }
+}

@@ -1,0 +1,101 @@
+package dev.coracle.transport.grpc.internal.frames;
+
+import dev.coracle.transport.grpc.internal.wire.Payload;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import java.net.InetAddress;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** A call that opens a {@link FrameConnection}. */
+public final class FramedClientCall extends ClientCall<Payload, byte[]> implements FrameConnection.Receiver {
+    private final Consumer<FrameConnection> connect;
+    private final Executor executor;
+    private final FrameConnection connection;
+    private @Nullable Listener<byte[]> listener;
+    private boolean ended;
+
+    /**
+     * @param connect opens the socket
+     * @param preface tells the node what is called
+     * @param executor tells the listener what happens, in order
+     */
+    public FramedClientCall(Consumer<FrameConnection> connect, byte[] preface, int maxFrameBytes, Executor executor) {
+        this.connect = connect;
+        this.executor = executor;
+        connection = FrameConnection.opening(this, preface, maxFrameBytes);
+    }
+
+    @Override
+    public void start(Listener<byte[]> newListener, Metadata headers) {
+        listener = newListener;
+        connect.accept(connection);
+    }
+
+    @Override
+    public void request(int messages) {
+        for (int i = 0; i < messages; i++) {
+            connection.request();
+        }
+    }
+
+    @Override
+    public void sendMessage(Payload message) {
+        connection.send(FrameConnection.MESSAGE, message);
+    }
+
+    /** Tells the other side the IP address on which this node listens. */
+    public void sendLocation(InetAddress ip) {
+        connection.send(FrameConnection.LOCATION, Payload.of(ip.getAddress()));
+    }
+
+    @Override
+    public boolean isReady() {
+        return connection.isReady();
+    }
+
+    @Override
+    public void halfClose() {
+        connection.send(FrameConnection.END, Payload.EMPTY);
+    }
+
+    @Override
+    public void cancel(@Nullable String text, @Nullable Throwable cause) {
+        connection.close();
+    }
+
+    @Override
+    public void onFrame(byte kind, byte[] bytes) {
+        Listener<byte[]> known = listener;
+        if (known != null && kind == FrameConnection.MESSAGE) {
+            executor.execute(() -> known.onMessage(bytes));
+        } else if (kind == FrameConnection.END) {
+            end(FramedServerCall.endOf(bytes));
+            connection.close();
+        }
+    }
+
+    @Override
+    public void onReady() {
+        Listener<byte[]> known = listener;
+        if (known != null) {
+            executor.execute(known::onReady);
+        }
+    }
+
+    @Override
+    public void onClosed(String trouble) {
+        end(Status.UNAVAILABLE.withDescription(trouble));
+        connection.close();
+    }
+
+    private void end(Status status) {
+        Listener<byte[]> known = listener;
+        if (known != null && !ended) {
+            ended = true;
+            executor.execute(() -> known.onClose(status, new Metadata()));
+        }
+    }
+}

@@ -1,0 +1,143 @@
+package dev.coracle.transport.grpc.internal.frames;
+
+import dev.coracle.transport.grpc.internal.wire.GrpcMethods;
+import dev.coracle.transport.grpc.internal.wire.Payload;
+import io.grpc.Attributes;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.Status;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
+import java.nio.charset.StandardCharsets;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** A call that another node has opened by a {@link FrameConnection}. */
+public final class FramedServerCall extends ServerCall<byte[], Payload> implements FrameConnection.Receiver {
+    private final Attributes attributes;
+    private final Executor executor;
+    private final Listener<byte[]> listener;
+    private volatile boolean ended;
+    private volatile @Nullable InetAddress location;
+    final FrameConnection connection;
+
+    /**
+     * @param executor tells the listener what happens, in order
+     * @param handler begins to serve the call
+     */
+    FramedServerCall(
+            Attributes attributes,
+            int maxFrameBytes,
+            Executor executor,
+            Function<ServerCall<byte[], Payload>, Listener<byte[]>> handler) {
+        this.attributes = attributes;
+        this.executor = executor;
+        connection = FrameConnection.accepted(this, maxFrameBytes);
+        listener = handler.apply(this);
+    }
+
+    /** How a call ended, as the last frame tells: the code in one byte, and the text. */
+    private static Payload payloadOf(Status end) {
+        String text = end.getDescription() == null ? "" : end.getDescription();
+        return Payload.of(((char) end.getCode().value() + text).getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** The other way round. */
+    static Status endOf(byte[] bytes) {
+        if (bytes.length == 0) {
+            return Status.UNKNOWN;
+        }
+        return Status.fromCodeValue(bytes[0])
+                .withDescription(new String(bytes, 1, bytes.length - 1, StandardCharsets.UTF_8));
+    }
+
+    @Override
+    public void request(int messages) {
+        for (int i = 0; i < messages; i++) {
+            connection.request();
+        }
+    }
+
+    @Override
+    public void sendHeaders(Metadata headers) {
+        // Frames need none.
+    }
+
+    @Override
+    public void sendMessage(Payload message) {
+        connection.send(FrameConnection.MESSAGE, message);
+    }
+
+    @Override
+    public boolean isReady() {
+        return connection.isReady();
+    }
+
+    @Override
+    public void close(Status status, Metadata trailers) {
+        ended = true;
+        connection.send(FrameConnection.END, payloadOf(status));
+        connection.finish();
+    }
+
+    @Override
+    public boolean isCancelled() {
+        return ended;
+    }
+
+    @Override
+    public MethodDescriptor<byte[], Payload> getMethodDescriptor() {
+        return GrpcMethods.MESSAGES.server;
+    }
+
+    @Override
+    public Attributes getAttributes() {
+        return attributes;
+    }
+
+    @Override
+    public void onFrame(byte kind, byte[] bytes) {
+        if (kind == FrameConnection.MESSAGE) {
+            executor.execute(() -> listener.onMessage(bytes));
+        } else if (kind == FrameConnection.END) {
+            executor.execute(listener::onHalfClose);
+        } else if (kind == FrameConnection.LOCATION) {
+            try {
+                location = InetAddress.getByAddress(bytes);
+            } catch (UnknownHostException wrongLength) {
+                location = null;
+            }
+        }
+    }
+
+    /** The caller's IP address: the one on which it says it listens, or else the one from which it calls. */
+    public @Nullable InetAddress callerIp() {
+        if (!(attributes.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) instanceof InetSocketAddress remote)) {
+            return null;
+        }
+        InetAddress stated = location;
+        InetAddress source = remote.getAddress();
+        // Another machine's loopback address would lead to this machine.
+        return stated == null || (stated.isLoopbackAddress() && !source.isLoopbackAddress()) ? source : stated;
+    }
+
+    @Override
+    public void onReady() {
+        executor.execute(listener::onReady);
+    }
+
+    @Override
+    public void onClosed(String trouble) {
+        if (ended) {
+            executor.execute(listener::onComplete);
+        } else {
+            // Heard if the frames are what is wrong, and not the connection.
+            close(Status.INVALID_ARGUMENT.withDescription(trouble), new Metadata());
+            executor.execute(listener::onCancel);
+        }
+    }
+}

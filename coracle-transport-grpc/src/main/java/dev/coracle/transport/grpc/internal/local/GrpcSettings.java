@@ -1,0 +1,89 @@
+package dev.coracle.transport.grpc.internal.local;
+
+import static dev.coracle.node.transport.Checks.present;
+import static dev.coracle.node.transport.Checks.require;
+
+import dev.coracle.codec.Codec;
+import dev.coracle.codec.Dialect;
+import dev.coracle.node.transport.TransportSettings;
+import dev.coracle.raft.Message;
+import dev.coracle.raft.RandomSource;
+import dev.coracle.transport.grpc.Admission;
+import dev.coracle.transport.grpc.CallHandler;
+import dev.coracle.transport.grpc.RaftServiceHandler;
+import dev.coracle.transport.grpc.TransportListener;
+import dev.coracle.transport.grpc.internal.port.ReplyBudget;
+import dev.coracle.transport.grpc.internal.wire.Batch;
+import io.grpc.ChannelCredentials;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.InsecureServerCredentials;
+import io.grpc.ServerCredentials;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/** The values of a {@code GrpcTransportConfig}, whose builder documents them. Not modified once built. */
+public final class GrpcSettings extends TransportSettings {
+    public static final long DEFAULT_SNAPSHOT_BYTES_PER_SECOND = 100L << 20;
+    public static final int DEFAULT_MAX_CALLS = 10_000;
+    private static final int HEAP_BYTES_PER_CONNECTION = 128 << 10;
+
+    public long incarnation;
+    public Dialect dialect = Dialect.NATIVE;
+
+    @SuppressWarnings("NullAway.Init") // build() refuses null.
+    public RandomSource random;
+
+    public ServerCredentials serverCredentials = InsecureServerCredentials.create();
+    public ChannelCredentials channelCredentials = InsecureChannelCredentials.create();
+    public Admission admission = Admission.OPEN;
+    public TransportListener listener = TransportListener.NONE;
+    public CallHandler callHandler =
+            (from, kind, request, responder) -> responder.refuse("this node answers no requests");
+
+    public @Nullable RaftServiceHandler raftServiceHandler;
+
+    public int maxFrameMessages = 65_536;
+    public int maxOutgoingSnapshots = DEFAULT_MAX_SNAPSHOTS;
+    public long snapshotBytesPerSecond = DEFAULT_SNAPSHOT_BYTES_PER_SECOND;
+    public int maxCalls = DEFAULT_MAX_CALLS;
+    public int maxConnections = 256;
+    public int maxIncomingConnections =
+            (int) Math.min(Integer.MAX_VALUE, Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_CONNECTION);
+    public ReplyBudget answerBudget = ReplyBudget.PROCESS;
+    public int ioThreads = 2;
+    public Duration silenceTimeout = Duration.ofSeconds(4);
+    public Duration snapshotResumeTimeout = Duration.ofMinutes(1);
+
+    @Override
+    public void check() {
+        super.check();
+        present(random, "random");
+        require(clusterId != 0, "clusterId", clusterId, "must not be 0, which means unknown");
+        require(
+                chunkBytes <= maxFrameBytes - Batch.OVERHEAD_BYTES,
+                "chunkBytes",
+                chunkBytes,
+                "must be at most maxFrameBytes - " + Batch.OVERHEAD_BYTES);
+        require(
+                snapshotBytesPerSecond == 0 || snapshotBytesPerSecond >= chunkBytes,
+                "snapshotBytesPerSecond",
+                snapshotBytesPerSecond,
+                "must be 0, for no limit, or at least chunkBytes " + chunkBytes);
+    }
+
+    /** The longest message that the port takes. */
+    public int maxRequestBytes() {
+        return dialect == Dialect.RAFT_RS
+                ? Math.max(maxFrameBytes, maxSnapshotMessageBytes + Batch.OVERHEAD_BYTES)
+                : maxFrameBytes;
+    }
+
+    public Codec<Message> messageCodec() {
+        return dialect.codec().messages();
+    }
+
+    /** Draws from {@link #random}, which need not be thread-safe. */
+    public synchronized int nextRandom(int bound) {
+        return random.next(bound);
+    }
+}

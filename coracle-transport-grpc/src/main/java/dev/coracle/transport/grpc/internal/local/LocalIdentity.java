@@ -1,0 +1,41 @@
+package dev.coracle.transport.grpc.internal.local;
+
+import dev.coracle.transport.grpc.Handshake;
+import java.net.InetSocketAddress;
+import java.util.List;
+
+/** What this node tells its peers about itself. Thread-safe. */
+public final class LocalIdentity {
+    public final InetSocketAddress listenAddress;
+    private final GrpcSettings config;
+    private volatile String address = "";
+    private volatile List<Long> starts = List.of();
+
+    public LocalIdentity(GrpcSettings config) {
+        this.config = config;
+        listenAddress = new InetSocketAddress(config.listenAddress.host(), config.listenAddress.port());
+    }
+
+    /** Sets what handshakes say of where this node listens. */
+    public void advertise(String newAddress) {
+        address = newAddress;
+    }
+
+    /** Sets what handshakes say of the starts with this node's data directory. */
+    public void tellStarts(List<Long> newStarts) {
+        starts = newStarts;
+    }
+
+    public Handshake handshakeWith(long receiver) {
+        return new Handshake(
+                Handshake.VERSION,
+                config.clusterId,
+                config.group,
+                config.id,
+                config.incarnation,
+                receiver,
+                address,
+                starts,
+                config.admission.clusterName());
+    }
+}

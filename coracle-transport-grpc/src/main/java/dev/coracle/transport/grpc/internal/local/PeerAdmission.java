@@ -1,0 +1,106 @@
+package dev.coracle.transport.grpc.internal.local;
+
+import dev.coracle.codec.Dialect;
+import dev.coracle.transport.grpc.Connection;
+import dev.coracle.transport.grpc.Handshake;
+import dev.coracle.transport.grpc.RefusalCode;
+import dev.coracle.transport.grpc.Verdict;
+import dev.coracle.transport.grpc.internal.port.AcceptedConnection;
+import dev.coracle.transport.grpc.internal.support.Logs;
+import io.grpc.Attributes;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/** Accepts or refuses the handshakes of peers, and remembers which nodes were removed. Thread-safe. */
+public final class PeerAdmission {
+    /** How many removed nodes are remembered; the one longest removed is forgotten first. */
+    private static final int MOST_REMOVED = 10_000;
+
+    private final Map<Long, Boolean> removed = Collections.synchronizedMap(new LinkedHashMap<>() {
+        private static final long serialVersionUID = 1L;
+
+        @Override
+        protected boolean removeEldestEntry(Map.Entry<Long, Boolean> eldest) {
+            return size() > MOST_REMOVED;
+        }
+    });
+
+    private final GrpcSettings config;
+
+    public PeerAdmission(GrpcSettings config) {
+        this.config = config;
+    }
+
+    /** Refuses a node from now on. */
+    public void remove(long node) {
+        removed.put(node, true);
+    }
+
+    /** A node is a member, maybe again. */
+    public void add(long node) {
+        removed.remove(node);
+    }
+
+    /** Decides about the opener of a stream. */
+    public Verdict examine(Handshake handshake, Attributes attributes) {
+        Verdict verdict = judge(handshake, AcceptedConnection.describe(attributes));
+        AcceptedConnection visitor = attributes.get(AcceptedConnection.KEY);
+        if (verdict.isAccepted() && visitor != null) {
+            visitor.place().admitMember();
+        }
+        return verdict;
+    }
+
+    private Verdict judge(Handshake handshake, Connection connection) {
+        if (handshake.version() != Handshake.VERSION) {
+            return differs(RefusalCode.VERSION, "version", Handshake.VERSION, handshake.version());
+        }
+        if (handshake.clusterId() != config.clusterId) {
+            if (handshake.receiver() == config.id) {
+                config.listener.mistaken(handshake);
+            } else {
+                config.listener.misaddressed(handshake);
+            }
+            return differs(RefusalCode.CLUSTER, "cluster", config.clusterId, handshake.clusterId());
+        }
+        if (handshake.group() != config.group) {
+            return differs(RefusalCode.GROUP, "group", config.group, handshake.group());
+        }
+        if (config.dialect == Dialect.RAFT_RS) {
+            return Verdict.refused(RefusalCode.DIALECT, "this cluster speaks raftify's protocol");
+        }
+        // Before the receiver: a member that was removed while it was down may find others at the old addresses.
+        Verdict verdict = removedVerdictOf(handshake.node());
+        if (!verdict.isAccepted()) {
+            return verdict;
+        }
+        if (handshake.receiver() != config.id) {
+            return Verdict.refused(
+                    RefusalCode.RECEIVER,
+                    "this is " + Logs.node(config.id) + ", the caller wants " + Logs.node(handshake.receiver()));
+        }
+        if (handshake.node() == config.id) {
+            return Verdict.refused(
+                    RefusalCode.INCARNATION,
+                    handshake.incarnation() == config.incarnation
+                            ? Logs.node(config.id) + " calls itself"
+                            : "another node has the id of this one, " + Long.toUnsignedString(config.id));
+        }
+        return config.admission.admit(handshake, connection);
+    }
+
+    /** Accepts all who were not removed. */
+    public Verdict removedVerdictOf(long node) {
+        return removed.containsKey(node)
+                ? Verdict.refused(RefusalCode.REMOVED, Logs.node(node) + " was removed from the cluster")
+                : Verdict.ACCEPTED;
+    }
+
+    public static Verdict differs(RefusalCode code, String what, long own, long other) {
+        return Verdict.refused(
+                code,
+                what + ": it is " + Long.toUnsignedString(own) + " here, the caller has "
+                        + Long.toUnsignedString(other));
+    }
+}

@@ -1,0 +1,18 @@
+package dev.coracle.transport.grpc.internal.port;
+
+import dev.coracle.node.transport.ConnectionLimit;
+import dev.coracle.transport.grpc.Connection;
+import io.grpc.Attributes;
+import io.grpc.Grpc;
+
+/** An incoming connection, with its share of the port's limits. */
+public record AcceptedConnection(AcceptedSocket socket, ConnectionLimit.Place place, PendingReplies answers) {
+    /** Finds it among the attributes of a call. Absent if the connection was closed before gRPC was ready. */
+    public static final Attributes.Key<AcceptedConnection> KEY = Attributes.Key.create("coracle-visitor");
+
+    /** The remote address and TLS session in the attributes of a call. */
+    public static Connection describe(Attributes attributes) {
+        return new Connection(
+                attributes.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR), attributes.get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
+    }
+}

@@ -1,0 +1,74 @@
+package dev.coracle.transport.grpc.internal.port;
+
+import dev.coracle.transport.grpc.internal.support.Logs;
+import io.netty.channel.Channel;
+import java.io.IOException;
+import java.nio.channels.SocketChannel;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** An accepted socket that any thread can close, also while it passes from the doorkeeper's channel to gRPC's. */
+final class AcceptedSocket {
+    private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
+
+    final SocketChannel raw;
+    private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
+
+    // attach and abort each write one of these and then read the other, so at least one of them closes the channel.
+    private volatile @Nullable Channel owner;
+    private volatile boolean aborted;
+
+    AcceptedSocket(SocketChannel raw) {
+        this.raw = raw;
+    }
+
+    /** Runs a task once the socket is closed. */
+    void onClose(Runnable task) {
+        var unused = closed.thenRun(task);
+    }
+
+    /** Notes the channel that now serves the socket. On that channel's thread. */
+    void attach(Channel channel) {
+        owner = channel;
+        channel.closeFuture().addListener(done -> closed.complete(true));
+        if (aborted) {
+            abort();
+        }
+    }
+
+    /** Notes that its channel passes the socket on. On that channel's thread. */
+    void detach() {
+        owner = null;
+    }
+
+    /** Closes it soon, bypassing the handlers of TLS and gRPC, which would wait for the other side. */
+    void abort() {
+        aborted = true;
+        Channel channel = owner;
+        if (channel == null) {
+            return;
+        }
+        try {
+            channel.eventLoop().execute(() -> {
+                if (channel.equals(owner)) {
+                    channel.unsafe().close(channel.newPromise());
+                }
+            });
+        } catch (RejectedExecutionException e) {
+            LOG.debug("the transport is closing, and closes the connection itself");
+        }
+    }
+
+    /** Closes a socket that no running channel serves. */
+    void close() {
+        try {
+            raw.close();
+        } catch (IOException e) {
+            LOG.debug("closing a connection failed", e);
+        }
+        closed.complete(true);
+    }
+}

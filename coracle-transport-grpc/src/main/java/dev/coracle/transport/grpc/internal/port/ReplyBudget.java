@@ -1,0 +1,61 @@
+package dev.coracle.transport.grpc.internal.port;
+
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * The memory for answers that wait for their sockets. Clients and members have pools of their own, and so have small and
+ * large answers: slow readers of large answers cannot displace the results of ordinary commands. Thread-safe.
+ */
+public final class ReplyBudget {
+    /** The default, which all transports of the process share as they share the heap. */
+    public static final ReplyBudget PROCESS =
+            new ReplyBudget(Runtime.getRuntime().maxMemory() / 8);
+
+    private static final int SMALL_BYTES = 16 << 10;
+
+    private final Pool large;
+    private final Pool small;
+    private final Pool reservedLarge;
+    private final Pool reservedSmall;
+
+    public ReplyBudget(long maxBytes) {
+        large = new Pool(maxBytes);
+        small = new Pool(maxBytes / 4);
+        reservedLarge = new Pool(maxBytes);
+        reservedSmall = new Pool(maxBytes / 4);
+    }
+
+    /** The pool for an answer; {@code reserved} if its request may use the room that is kept for members. */
+    Pool poolFor(int sizeBytes, boolean reserved) {
+        if (sizeBytes <= SMALL_BYTES) {
+            return reserved ? reservedSmall : small;
+        }
+        return reserved ? reservedLarge : large;
+    }
+
+    /** A count of bytes that exceeds its limit by at most one answer, so that an answer of any size can be sent. */
+    static final class Pool {
+        private final long maxBytes;
+        private final AtomicLong usedBytes = new AtomicLong();
+
+        private Pool(long maxBytes) {
+            this.maxBytes = maxBytes;
+        }
+
+        boolean maybeTake(int bytes) {
+            return usedBytes.getAndUpdate(used -> used <= maxBytes ? used + bytes : used) <= maxBytes;
+        }
+
+        void release(long bytes) {
+            usedBytes.addAndGet(-bytes);
+        }
+
+        boolean isHalfFull() {
+            return usedBytes.get() > maxBytes / 2;
+        }
+
+        boolean isFull() {
+            return usedBytes.get() > maxBytes;
+        }
+    }
+}

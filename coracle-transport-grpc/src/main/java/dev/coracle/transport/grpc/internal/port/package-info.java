@@ -1,0 +1,12 @@
+/**
+ * Incoming connections: protocol detection, and the limits on connections and on memory for replies.
+ *
+ * <p>It may use the value types and callback interfaces of the API, and {@code support}, {@code wire}, {@code frames}
+ * and {@code dial}.
+ *
+ * <p>This package is internal and not covered by the API's compatibility promise.
+ */
+@NullMarked
+package dev.coracle.transport.grpc.internal.port;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,35 @@
+package dev.coracle.transport.grpc.internal.raftify;
+
+import dev.coracle.transport.grpc.internal.support.Logs;
+import io.grpc.Metadata;
+import io.grpc.ServerStreamTracer;
+import io.grpc.Status;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Says in the log which setting it was that made gRPC refuse a message for its size. gRPC does so itself before the
+ * message is in memory, and tells the sender both sizes.
+ */
+public final class OversizeLogger extends ServerStreamTracer.Factory {
+    private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
+
+    private final int maxSnapshotMessageBytes;
+
+    public OversizeLogger(int maxSnapshotMessageBytes) {
+        this.maxSnapshotMessageBytes = maxSnapshotMessageBytes;
+    }
+
+    @Override
+    public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
+        return new ServerStreamTracer() {
+            @Override
+            public void streamClosed(Status status) {
+                String text = status.getDescription();
+                if (text != null && text.startsWith("gRPC message exceeds maximum size")) {
+                    LOG.warn("{}: {}; maxSnapshotMessageBytes is {}", method, text, maxSnapshotMessageBytes);
+                }
+            }
+        };
+    }
+}

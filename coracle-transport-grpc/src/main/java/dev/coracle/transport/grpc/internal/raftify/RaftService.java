@@ -1,0 +1,238 @@
+package dev.coracle.transport.grpc.internal.raftify;
+
+import dev.coracle.codec.CodecException;
+import dev.coracle.codec.Dialect;
+import dev.coracle.codec.RaftRsCodec;
+import dev.coracle.node.SnapshotStore;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.Entry;
+import dev.coracle.raft.EntryType;
+import dev.coracle.raft.Message;
+import dev.coracle.raft.MessageType;
+import dev.coracle.raft.Snapshot;
+import dev.coracle.transport.grpc.Connection;
+import dev.coracle.transport.grpc.RaftServiceHandler;
+import dev.coracle.transport.grpc.Verdict;
+import dev.coracle.transport.grpc.internal.calls.RequestDispatcher;
+import dev.coracle.transport.grpc.internal.local.GrpcSettings;
+import dev.coracle.transport.grpc.internal.local.Inbox;
+import dev.coracle.transport.grpc.internal.local.PeerAdmission;
+import dev.coracle.transport.grpc.internal.support.Logs;
+import dev.coracle.transport.grpc.internal.support.Scheduler;
+import dev.coracle.transport.grpc.internal.wire.Payload;
+import dev.coracle.transport.grpc.internal.wire.Statuses;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import java.io.IOException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** raftify's service: its messages go to the node, its requests to the framework. */
+public final class RaftService {
+    private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
+    private static final int OFFER_RETRY_MILLIS = 5;
+
+    private final GrpcSettings config;
+    private final Inbox inbox;
+    private final Scheduler scheduler;
+    private final Executor snapshotExecutor;
+    private final PeerAdmission peers;
+    private final RequestDispatcher unary;
+    private final AtomicInteger storing = new AtomicInteger();
+
+    public RaftService(
+            GrpcSettings config,
+            Inbox inbox,
+            Scheduler scheduler,
+            Executor snapshotExecutor,
+            PeerAdmission peers,
+            RequestDispatcher unary) {
+        this.config = config;
+        this.inbox = inbox;
+        this.scheduler = scheduler;
+        this.snapshotExecutor = snapshotExecutor;
+        this.peers = peers;
+        this.unary = unary;
+    }
+
+    public ServerServiceDefinition definition() {
+        ServerServiceDefinition.Builder service = ServerServiceDefinition.builder(RaftServiceMethods.SERVICE);
+        service.addMethod(RaftServiceMethods.SEND_MESSAGE.server, unary.anySize(this::sendMessage));
+        RaftServiceHandler handler = config.raftServiceHandler;
+        if (handler != null) {
+            add(service, RaftServiceMethods.REQUEST_ID, handler::requestId);
+            add(service, RaftServiceMethods.CHANGE_CONFIG, handler::changeConfig);
+            add(service, RaftServiceMethods.PROPOSE, handler::propose);
+            add(service, RaftServiceMethods.GET_PEERS, (none, reply) -> handler.getPeers(reply));
+            add(service, RaftServiceMethods.SET_PEERS, handler::setPeers);
+            add(service, RaftServiceMethods.LEAVE_JOINT, (none, reply) -> handler.leaveJoint(reply));
+            add(service, RaftServiceMethods.DEBUG_NODE, (none, reply) -> handler.debugNode(reply));
+            add(service, RaftServiceMethods.CREATE_SNAPSHOT, (none, reply) -> handler.createSnapshot(reply));
+        }
+        return service.build();
+    }
+
+    private interface Request<Q, R> {
+        void handle(Q request, RaftServiceHandler.Reply<R> reply);
+    }
+
+    private <Q, R> void add(
+            ServerServiceDefinition.Builder service, RaftServiceMethods.Typed<Q, R> typed, Request<Q, R> request) {
+        service.addMethod(typed.method().server, unary.method((bytes, connection, reply) -> {
+            Q decoded = typed.request().decode(bytes);
+            Verdict verdict = config.admission.admitCall(0, connection);
+            if (!verdict.isAccepted()) {
+                reply.refused(Status.PERMISSION_DENIED.withDescription(verdict.text()));
+            } else if (reply.admit(false, !typed.method().equals(RaftServiceMethods.PROPOSE.method()))) {
+                request.handle(decoded, new TypedReply<>(typed, reply));
+            }
+        }));
+    }
+
+    private record TypedReply<R>(RaftServiceMethods.Typed<?, R> typed, RequestDispatcher.Reply reply)
+            implements RaftServiceHandler.Reply<R> {
+        @Override
+        public void done(R response) {
+            reply.done(Payload.of(typed.response(), response));
+        }
+
+        @Override
+        public void failed(String text) {
+            reply.failed(Status.UNKNOWN.withDescription(text));
+        }
+    }
+
+    private void sendMessage(byte[] bytes, Connection connection, RequestDispatcher.Reply reply) throws CodecException {
+        if (config.dialect != Dialect.RAFT_RS) {
+            reply.refused(Status.FAILED_PRECONDITION.withDescription(
+                    "the dialect of this cluster is " + config.dialect + ", it does not take raftify's messages"));
+            return;
+        }
+        Message message = RaftRsCodec.INSTANCE.messages().decode(bytes);
+        Status fault = faultOf(message, connection);
+        if (fault == null) {
+            fault = faultOfSize(message, bytes.length);
+        }
+        if (fault != null) {
+            reply.refused(fault);
+            return;
+        }
+        if (!reply.admit(true, true)) {
+            return;
+        }
+        if (message.type() == MessageType.INSTALL_SNAPSHOT) {
+            beginToStore((Message.InstallSnapshot) message, reply);
+        } else {
+            handIn(message, reply, retries());
+        }
+    }
+
+    private @Nullable Status faultOf(Message message, Connection connection) {
+        if (!inbox.isStarted()) {
+            return Status.UNAVAILABLE.withDescription(Statuses.STARTING);
+        }
+        Status fault = inbox.fault(message, message.from());
+        if (fault != null) {
+            return fault;
+        }
+        if (message.from() == 0 || message.from() == config.id) {
+            return Status.INVALID_ARGUMENT.withDescription(
+                    "Message.from: " + Long.toUnsignedString(message.from()) + " must be another node");
+        }
+        if (message.type() == MessageType.INSTALL_SNAPSHOT && message.snapshot().isEmpty()) {
+            return Status.INVALID_ARGUMENT.withDescription("Message.snapshot: its index must be above 0");
+        }
+        if (message instanceof Message.Propose propose) {
+            for (Entry entry : propose.entries()) {
+                byte[] sequence = entry.context();
+                boolean numbered = sequence != null && sequence.length >= Long.BYTES;
+                if (entry.type() == EntryType.NORMAL && !entry.isEmpty() && !numbered) {
+                    return Status.INVALID_ARGUMENT.withDescription(
+                            "Message.entries: a command's context must be its proposer's number, of 8 bytes: nodes of"
+                                    + " raftify end when they apply one without");
+                }
+            }
+        }
+        Verdict removed = peers.removedVerdictOf(message.from());
+        if (!removed.isAccepted()) {
+            return Status.FAILED_PRECONDITION.withDescription(removed.text());
+        }
+        Verdict verdict = config.admission.admitCall(message.from(), connection);
+        return verdict.isAccepted() ? null : Status.PERMISSION_DENIED.withDescription(verdict.text());
+    }
+
+    private @Nullable Status faultOfSize(Message message, int sizeBytes) {
+        int most = config.maxSnapshotMessageBytes;
+        int dataBytes = message.snapshot().data().length();
+        if (dataBytes > most) {
+            return Status.RESOURCE_EXHAUSTED.withDescription("Message.snapshot: its " + dataBytes
+                    + " bytes of data are more than maxSnapshotMessageBytes, " + most);
+        }
+        if (sizeBytes - dataBytes > config.maxFrameBytes) {
+            return Status.RESOURCE_EXHAUSTED.withDescription(
+                    "Message: its " + sizeBytes + " bytes are more than maxFrameBytes, " + config.maxFrameBytes);
+        }
+        return null;
+    }
+
+    private void beginToStore(Message.InstallSnapshot message, RequestDispatcher.Reply reply) {
+        if (storing.incrementAndGet() > config.maxIncomingSnapshots) {
+            storing.decrementAndGet();
+            reply.refused(Status.RESOURCE_EXHAUSTED.withDescription(
+                    "more than " + config.maxIncomingSnapshots + " snapshots are arriving"));
+            return;
+        }
+        snapshotExecutor.execute(() -> {
+            try {
+                store(message, reply);
+            } finally {
+                storing.decrementAndGet();
+            }
+        });
+    }
+
+    private void store(Message.InstallSnapshot message, RequestDispatcher.Reply reply) {
+        Snapshot snapshot = message.snapshot();
+        try (SnapshotStore.Sink sink = config.snapshots.create(config.group, snapshot.metadata())) {
+            sink.data().write(snapshot.data().array());
+            sink.commit();
+        } catch (StorageException e) {
+            reply.failed(Status.INTERNAL.withDescription(e.getMessage()));
+            config.listener.storageFailed(e);
+            return;
+        } catch (IOException e) {
+            // No room, perhaps. It costs this snapshot and not the node: nothing has been promised.
+            LOG.error("snapshot {} from {}: it could not be stored", snapshot.index(), Logs.node(message.from()), e);
+            reply.failed(Status.INTERNAL.withDescription("it could not be stored: " + e));
+            return;
+        }
+        handIn(
+                new Message.InstallSnapshot(
+                        message.from(), message.to(), message.term(), Snapshot.of(snapshot.metadata())),
+                reply,
+                retries());
+    }
+
+    private long retries() {
+        return config.silenceTimeout.toMillis() / OFFER_RETRY_MILLIS;
+    }
+
+    /** Offers until there is room, or until the sender has lost patience. */
+    private void handIn(Message message, RequestDispatcher.Reply reply, long retriesLeft) {
+        try {
+            if (inbox.offer(message)) {
+                reply.done(Payload.EMPTY);
+            } else if (retriesLeft > 0 && !inbox.isClosed()) {
+                scheduler.later(() -> handIn(message, reply, retriesLeft - 1), OFFER_RETRY_MILLIS);
+            } else {
+                reply.refused(Status.RESOURCE_EXHAUSTED.withDescription("the node's queue is full"));
+            }
+        } catch (RuntimeException e) {
+            LOG.error("the node failed on a message from {}", Logs.node(message.from()), e);
+            reply.failed(Status.INTERNAL.withDescription("the node failed on it: " + e));
+        }
+    }
+}

@@ -1,0 +1,54 @@
+package dev.coracle.transport.grpc.internal.raftify;
+
+import dev.coracle.codec.Codec;
+import dev.coracle.codec.raftify.ChangeConfigArgs;
+import dev.coracle.codec.raftify.ChangeConfigResponse;
+import dev.coracle.codec.raftify.DebugNodeResponse;
+import dev.coracle.codec.raftify.Empty;
+import dev.coracle.codec.raftify.GetPeersResponse;
+import dev.coracle.codec.raftify.Peers;
+import dev.coracle.codec.raftify.ProposeArgs;
+import dev.coracle.codec.raftify.ProposeResponse;
+import dev.coracle.codec.raftify.RequestIdArgs;
+import dev.coracle.codec.raftify.RequestIdResponse;
+import dev.coracle.transport.grpc.internal.wire.GrpcMethods;
+import io.grpc.MethodDescriptor;
+
+/** The methods of raftify's service. */
+public final class RaftServiceMethods {
+    static final String SERVICE = "raft_service.RaftService";
+
+    /** A method with the codecs of its request and of its response. */
+    public record Typed<Q, R>(GrpcMethods.Method method, Codec<Q> request, Codec<R> response) {}
+
+    public static final Typed<RequestIdArgs, RequestIdResponse> REQUEST_ID =
+            typed("RequestId", RequestIdArgs.CODEC, RequestIdResponse.CODEC);
+    public static final Typed<ChangeConfigArgs, ChangeConfigResponse> CHANGE_CONFIG =
+            typed("ChangeConfig", ChangeConfigArgs.CODEC, ChangeConfigResponse.CODEC);
+    public static final Typed<ProposeArgs, ProposeResponse> PROPOSE =
+            typed("Propose", ProposeArgs.CODEC, ProposeResponse.CODEC);
+    public static final Typed<Empty, GetPeersResponse> GET_PEERS =
+            typed("GetPeers", Empty.CODEC, GetPeersResponse.CODEC);
+    public static final Typed<Peers, Empty> SET_PEERS = typed("SetPeers", Peers.CODEC, Empty.CODEC);
+    public static final Typed<Empty, Empty> LEAVE_JOINT = typed("LeaveJoint", Empty.CODEC, Empty.CODEC);
+    public static final Typed<Empty, DebugNodeResponse> DEBUG_NODE =
+            typed("DebugNode", Empty.CODEC, DebugNodeResponse.CODEC);
+    public static final Typed<Empty, Empty> CREATE_SNAPSHOT = typed("CreateSnapshot", Empty.CODEC, Empty.CODEC);
+
+    /** A message between nodes; the transport itself takes it. */
+    public static final GrpcMethods.Method SEND_MESSAGE = unary("SendMessage");
+
+    /** The same, with the same bytes, as a stream of one message: of streams alone gRPC tells when they may be written. */
+    static final GrpcMethods.Method SEND_WHEN_READY =
+            new GrpcMethods.Method(SERVICE, "SendMessage", MethodDescriptor.MethodType.CLIENT_STREAMING);
+
+    private RaftServiceMethods() {}
+
+    private static <Q, R> Typed<Q, R> typed(String name, Codec<Q> request, Codec<R> response) {
+        return new Typed<>(unary(name), request, response);
+    }
+
+    static GrpcMethods.Method unary(String name) {
+        return new GrpcMethods.Method(SERVICE, name, MethodDescriptor.MethodType.UNARY);
+    }
+}

@@ -1,0 +1,209 @@
+package dev.coracle.transport.grpc.internal.server;
+
+import dev.coracle.codec.Dialect;
+import dev.coracle.node.transport.Waiting;
+import dev.coracle.transport.grpc.internal.calls.CallBatcher;
+import dev.coracle.transport.grpc.internal.calls.CallService;
+import dev.coracle.transport.grpc.internal.calls.IncomingCallStream;
+import dev.coracle.transport.grpc.internal.calls.RequestDispatcher;
+import dev.coracle.transport.grpc.internal.dial.Dialer;
+import dev.coracle.transport.grpc.internal.frames.FrameConnection;
+import dev.coracle.transport.grpc.internal.frames.FrameTls;
+import dev.coracle.transport.grpc.internal.frames.FramedService;
+import dev.coracle.transport.grpc.internal.local.GrpcSettings;
+import dev.coracle.transport.grpc.internal.local.Inbox;
+import dev.coracle.transport.grpc.internal.local.PeerAdmission;
+import dev.coracle.transport.grpc.internal.port.AcceptedConnections;
+import dev.coracle.transport.grpc.internal.port.ProtocolDetector;
+import dev.coracle.transport.grpc.internal.raftify.OversizeLogger;
+import dev.coracle.transport.grpc.internal.raftify.RaftService;
+import dev.coracle.transport.grpc.internal.raftify.RaftServiceMethods;
+import dev.coracle.transport.grpc.internal.snapshots.IncomingSnapshots;
+import dev.coracle.transport.grpc.internal.snapshots.SnapshotReceiver;
+import dev.coracle.transport.grpc.internal.snapshots.TransferResources;
+import dev.coracle.transport.grpc.internal.streams.InboundStream;
+import dev.coracle.transport.grpc.internal.streams.InboundStreams;
+import dev.coracle.transport.grpc.internal.support.NetworkThreads;
+import dev.coracle.transport.grpc.internal.support.Scheduler;
+import dev.coracle.transport.grpc.internal.support.SerialExecutor;
+import dev.coracle.transport.grpc.internal.wire.Batch;
+import dev.coracle.transport.grpc.internal.wire.GrpcMethods;
+import io.grpc.InsecureServerCredentials;
+import io.grpc.Metadata;
+import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallExecutorSupplier;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.netty.NettyServerBuilder;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.channels.UnresolvedAddressException;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** The listening side of a transport: puts all services on one port, over gRPC and over frames. */
+public final class TransportServer {
+    private static final long IDLE_SECONDS = 300;
+    private static final int MOST_METADATA_BYTES = 16 << 10;
+    private static final int MIN_QUEUED_CALLS = 100;
+
+    private final GrpcSettings config;
+    private final NetworkThreads threads;
+    private final Executor snapshotExecutor;
+    private final IncomingSnapshots snapshots;
+    private final AcceptedConnections visitors;
+    private final Server server;
+
+    public TransportServer(
+            GrpcSettings config,
+            InetSocketAddress address,
+            NetworkThreads threads,
+            TransferResources transfers,
+            Inbox inbox,
+            PeerAdmission admission,
+            InboundStreams streams) {
+        this.config = config;
+        this.threads = threads;
+        snapshotExecutor = transfers.disk();
+        snapshots = new IncomingSnapshots(config, inbox, transfers);
+        Scheduler scheduler = transfers.scheduler();
+        FrameTls tls = FrameTls.of(config.serverCredentials);
+        boolean encrypted = !(config.serverCredentials instanceof InsecureServerCredentials);
+        // Under TLS, frames need credentials whose certificates can be read.
+        boolean takesFrames = config.dialect == Dialect.NATIVE && (tls != null || !encrypted);
+
+        RequestDispatcher unary = new RequestDispatcher(
+                config.maxCalls, config.maxFrameBytes, config.maxFrameBytes - Batch.OVERHEAD_BYTES, takesFrames);
+        CallService calls = new CallService(config.clusterId, config.admission, config.callHandler);
+        FramedService messages = new FramedService(
+                FrameConnection.PREFACE,
+                config.maxFrameBytes,
+                call -> new InboundStream(config, inbox, scheduler, admission, takesFrames, streams, call).begin());
+        FramedService requests = new FramedService(
+                FrameConnection.CALLS,
+                CallBatcher.mostFrameBytes(config.maxFrameBytes),
+                call -> new IncomingCallStream(scheduler, threads, unary, calls, call));
+        FramedService chunks = new FramedService(
+                FrameConnection.SNAPSHOT,
+                config.maxFrameBytes,
+                () -> new SerialExecutor(snapshotExecutor),
+                call -> new SnapshotReceiver(config, inbox, transfers, admission, snapshots, call).begin());
+        ServerServiceDefinition peerService = ServerServiceDefinition.builder(GrpcMethods.PEER_SERVICE)
+                .addMethod(
+                        GrpcMethods.MESSAGES.server,
+                        (call, headers) -> messages.handler().apply(call))
+                .addMethod(
+                        GrpcMethods.SNAPSHOT.server,
+                        (call, headers) -> chunks.handler().apply(call))
+                .addMethod(GrpcMethods.CALL.server, unary.method(calls))
+                .build();
+        RaftService raftService = new RaftService(config, inbox, scheduler, snapshotExecutor, admission, unary);
+
+        visitors = new AcceptedConnections(
+                config.maxIncomingConnections, config.answerBudget, scheduler, threads.handlers);
+        List<FramedService> framed = takesFrames ? List.of(messages, requests, chunks) : List.of();
+        ProtocolDetector detector = new ProtocolDetector(
+                threads.eventLoops, config.handshakeTimeout, inbox::isClosed, tls, visitors, encrypted, framed);
+        try {
+            server = newServer(address, detector, List.of(peerService, raftService.definition()));
+        } catch (RuntimeException e) {
+            visitors.close();
+            throw e;
+        }
+    }
+
+    private Server newServer(
+            InetSocketAddress address, ProtocolDetector detector, List<ServerServiceDefinition> services) {
+        NettyServerBuilder builder = NettyServerBuilder.forAddress(address, config.serverCredentials)
+                .channelFactory(detector::newServerChannel)
+                .bossEventLoopGroup(threads.eventLoops)
+                .workerEventLoopGroup(threads.eventLoops)
+                .addTransportFilter(visitors)
+                .directExecutor()
+                .callExecutor(new ExecutorByMethod())
+                .addServices(services)
+                .maxInboundMessageSize(config.maxRequestBytes())
+                .maxInboundMetadataSize(MOST_METADATA_BYTES)
+                .maxConcurrentCallsPerConnection(config.maxCalls)
+                .handshakeTimeout(config.handshakeTimeout.toNanos(), TimeUnit.NANOSECONDS)
+                .maxConnectionIdle(IDLE_SECONDS, TimeUnit.SECONDS)
+                .keepAliveTime(Dialer.KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
+                .keepAliveTimeout(Dialer.KEEP_ALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                // Less than what callers keep to, whose timers are not ours.
+                .permitKeepAliveTime(Dialer.KEEP_ALIVE_SECONDS / 2, TimeUnit.SECONDS)
+                .permitKeepAliveWithoutCalls(true);
+        if (config.dialect == Dialect.RAFT_RS) {
+            builder.addStreamTracerFactory(new OversizeLogger(config.maxSnapshotMessageBytes));
+        }
+        return builder.build();
+    }
+
+    /** Binds the port. */
+    public void start() throws IOException {
+        try {
+            server.start();
+        } catch (IOException e) {
+            server.shutdownNow();
+            throw new IOException(config.listenAddress + ": " + reason(e), e);
+        }
+    }
+
+    /** What the system said, which gRPC wraps. */
+    private static String reason(IOException failure) {
+        Throwable root = failure;
+        while (root.getCause() != null) {
+            root = root.getCause();
+        }
+        return root instanceof UnresolvedAddressException ? "unknown host" : String.valueOf(root.getMessage());
+    }
+
+    public int port() {
+        return server.getPort();
+    }
+
+    /** Stops accepting connections and gRPC calls. */
+    public void shutdown() {
+        server.shutdown();
+    }
+
+    /** Waits for the open gRPC calls, and cancels those that remain. */
+    public void terminate(long timeoutMillis) {
+        Waiting.upTo(timeoutMillis, server::awaitTermination);
+        server.shutdownNow();
+    }
+
+    /** Discards the incoming snapshots, on a snapshot thread. */
+    public void dropSnapshots() {
+        snapshotExecutor.execute(snapshots::close);
+    }
+
+    /** Closes the sockets that are still open after all threads have ended. */
+    public void closeSockets() {
+        visitors.close();
+    }
+
+    /** Streams of messages stay on the network's threads, where nothing blocks; all else gets threads of its own. */
+    private final class ExecutorByMethod implements ServerCallExecutorSupplier {
+        @Override
+        public <Q, R> @Nullable Executor getExecutor(ServerCall<Q, R> call, Metadata metadata) {
+            String method = call.getMethodDescriptor().getFullMethodName();
+            if (method.equals(GrpcMethods.MESSAGES.server.getFullMethodName())) {
+                return Runnable::run;
+            }
+            if (method.equals(GrpcMethods.SNAPSHOT.server.getFullMethodName())) {
+                return snapshotExecutor;
+            }
+            if (method.equals(RaftServiceMethods.SEND_MESSAGE.server.getFullMethodName())) {
+                return threads.control;
+            }
+            // Calls are counted only once they have a thread: behind blocked handlers the queue would grow without end.
+            if (threads.handlers.getQueue().size() > Math.max(config.maxCalls, MIN_QUEUED_CALLS)) {
+                metadata.put(RequestDispatcher.BUSY, "1");
+                return Runnable::run;
+            }
+            return threads.handlers;
+        }
+    }
+}

@@ -1,0 +1,262 @@
+package dev.coracle.transport.grpc.internal.streams;
+
+import dev.coracle.codec.Codec;
+import dev.coracle.codec.CodecException;
+import dev.coracle.raft.Message;
+import dev.coracle.raft.MessageType;
+import dev.coracle.transport.grpc.Handshake;
+import dev.coracle.transport.grpc.Verdict;
+import dev.coracle.transport.grpc.internal.frames.FramedServerCall;
+import dev.coracle.transport.grpc.internal.local.GrpcSettings;
+import dev.coracle.transport.grpc.internal.local.Inbox;
+import dev.coracle.transport.grpc.internal.local.PeerAdmission;
+import dev.coracle.transport.grpc.internal.support.Logs;
+import dev.coracle.transport.grpc.internal.support.Scheduler;
+import dev.coracle.transport.grpc.internal.wire.Batch;
+import dev.coracle.transport.grpc.internal.wire.HandshakeCodec;
+import dev.coracle.transport.grpc.internal.wire.HandshakeReply;
+import dev.coracle.transport.grpc.internal.wire.Payload;
+import dev.coracle.transport.grpc.internal.wire.Statuses;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.Status;
+import io.grpc.SynchronizationContext;
+import java.net.InetAddress;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A peer's stream of batches. One frame is asked for at a time: while the node's queue is full, the rest of a frame
+ * waits here and is offered again soon, no further one is asked for, and the connection's flow control holds up the
+ * sender. No thread waits, and nothing that was accepted is dropped.
+ */
+public final class InboundStream {
+    private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
+
+    private static final int SIGNS_OF_LIFE = 4;
+    private static final int FIRST_RETRY_MILLIS = 1;
+    private static final int LONGEST_RETRY_MILLIS = 16;
+
+    private final GrpcSettings config;
+    private final Inbox inbox;
+    private final Scheduler scheduler;
+    private final PeerAdmission admission;
+    private final boolean takesFrames;
+    private final InboundStreams streams;
+    private final Codec<Batch> batchCodec;
+    private final ServerCall<byte[], Payload> call;
+    private final SynchronizationContext serial;
+
+    // In serial.
+    private @Nullable Handshake handshake;
+    private List<Message> pending = List.of();
+    private int position;
+    private int retryMillis = FIRST_RETRY_MILLIS;
+    private boolean closed;
+    private SynchronizationContext.@Nullable ScheduledHandle timer;
+
+    public InboundStream(
+            GrpcSettings config,
+            Inbox inbox,
+            Scheduler scheduler,
+            PeerAdmission admission,
+            boolean takesFrames,
+            InboundStreams streams,
+            ServerCall<byte[], Payload> call) {
+        this.config = config;
+        this.inbox = inbox;
+        this.scheduler = scheduler;
+        this.admission = admission;
+        this.takesFrames = takesFrames;
+        this.streams = streams;
+        this.call = call;
+        batchCodec = new Batch.Format(config.messageCodec(), config.maxFrameMessages);
+        serial = SerialContexts.create(
+                config.id,
+                "a peer's stream",
+                () -> end(Status.INTERNAL.withDescription("the node failed on the stream")));
+    }
+
+    /** Waits for the handshake. */
+    public ServerCall.Listener<byte[]> begin() {
+        serial.execute(() -> {
+            timer = serial.schedule(
+                    () -> end(Status.DEADLINE_EXCEEDED.withDescription(
+                            "no handshake within " + config.handshakeTimeout.toMillis() + " ms")),
+                    config.handshakeTimeout.toNanos(),
+                    TimeUnit.NANOSECONDS,
+                    scheduler);
+            call.request(1);
+        });
+        return new Callbacks();
+    }
+
+    /** The peer's IP address; null if the stream is gRPC's, since that peer may not take frames. */
+    @Nullable
+    InetAddress sourceOfFrames() {
+        return call instanceof FramedServerCall framed ? framed.callerIp() : null;
+    }
+
+    /** Ends it, from outside. */
+    void close(Status status) {
+        serial.execute(() -> end(status));
+    }
+
+    /** Ends it with the reason, from outside. */
+    void refuse(Verdict verdict) {
+        serial.execute(() -> {
+            if (!closed) {
+                answer(verdict);
+                end(Status.OK);
+            }
+        });
+    }
+
+    private void onFrame(byte[] frame) {
+        if (closed) {
+            return;
+        }
+        try {
+            if (handshake == null) {
+                greet(HandshakeCodec.INSTANCE.decode(frame));
+            } else {
+                take(batchCodec.decode(frame), handshake.node());
+            }
+        } catch (CodecException e) {
+            end(Status.INVALID_ARGUMENT.withDescription(e.getMessage()));
+        }
+    }
+
+    private void greet(Handshake opener) {
+        if (!inbox.isStarted()) {
+            end(Status.UNAVAILABLE.withDescription(Statuses.STARTING));
+            return;
+        }
+        Verdict verdict = admission.examine(opener, call.getAttributes());
+        call.sendHeaders(new Metadata());
+        answer(verdict);
+        if (!verdict.isAccepted()) {
+            end(Status.OK);
+            return;
+        }
+        handshake = opener;
+        stopTimer();
+        long intervalNanos = Math.max(1, config.silenceTimeout.toNanos() / SIGNS_OF_LIFE);
+        timer = serial.scheduleWithFixedDelay(
+                this::signOfLife, intervalNanos, intervalNanos, TimeUnit.NANOSECONDS, scheduler);
+        call.request(1);
+        streams.opened(opener.node(), this);
+    }
+
+    private void signOfLife() {
+        if (!closed && call.isReady()) {
+            answer(Verdict.ACCEPTED);
+        }
+    }
+
+    private void answer(Verdict verdict) {
+        call.sendMessage(Payload.of(
+                HandshakeReply.CODEC,
+                new HandshakeReply(verdict, config.incarnation, takesFrames ? HandshakeReply.SNAPSHOTS : 0)));
+    }
+
+    private void take(Batch batch, long sender) {
+        if (batch.group() != config.group) {
+            end(Status.INVALID_ARGUMENT.withDescription("Batch.group: " + Long.toUnsignedString(batch.group())
+                    + " is not that of the handshake, " + Long.toUnsignedString(config.group)));
+            return;
+        }
+        for (Message message : batch.messages()) {
+            Status fault = inbox.fault(message, sender);
+            if (fault == null && message.type() == MessageType.INSTALL_SNAPSHOT) {
+                fault = Status.INVALID_ARGUMENT.withDescription(
+                        "Message.type: " + message.type().etcdName() + " travels with its data only");
+            }
+            if (fault != null) {
+                end(fault);
+                return;
+            }
+        }
+        batch.notes().forEach(note -> inbox.offerNote(sender, note));
+        pending = batch.messages();
+        position = 0;
+        deliver();
+    }
+
+    private void deliver() {
+        if (closed) {
+            return;
+        }
+        int taken = inbox.offer(pending.subList(position, pending.size()));
+        if (taken > 0) {
+            retryMillis = FIRST_RETRY_MILLIS;
+        }
+        position += taken;
+        if (position < pending.size()) {
+            serial.schedule(this::deliver, retryMillis, TimeUnit.MILLISECONDS, scheduler);
+            retryMillis = Math.min(2 * retryMillis, LONGEST_RETRY_MILLIS);
+            return;
+        }
+        pending = List.of();
+        call.request(1);
+    }
+
+    private void end(Status status) {
+        if (closed) {
+            return;
+        }
+        if (status.getCode() == Status.Code.INVALID_ARGUMENT && handshake != null) {
+            LOG.warn("closing the stream of {}: {}", Logs.node(handshake.node()), status.getDescription());
+        }
+        finished();
+        call.close(status, new Metadata());
+    }
+
+    private void finished() {
+        closed = true;
+        pending = List.of();
+        stopTimer();
+        if (handshake != null) {
+            streams.closed(handshake.node(), this);
+        }
+    }
+
+    private void stopTimer() {
+        if (timer != null) {
+            timer.cancel();
+            timer = null;
+        }
+    }
+
+    /** gRPC's calls, on the network's threads. */
+    private final class Callbacks extends ServerCall.Listener<byte[]> {
+        @Override
+        public void onMessage(byte[] frame) {
+            serial.execute(() -> onFrame(frame));
+        }
+
+        @Override
+        public void onHalfClose() {
+            serial.execute(() -> {
+                if (position < pending.size()) {
+                    // The peer is done, this node is not: what it sent is delivered first.
+                    serial.schedule(this::onHalfClose, retryMillis, TimeUnit.MILLISECONDS, scheduler);
+                } else {
+                    end(Status.OK);
+                }
+            });
+        }
+
+        @Override
+        public void onCancel() {
+            serial.execute(() -> {
+                if (!closed) {
+                    finished();
+                }
+            });
+        }
+    }
+}

@@ -1,0 +1,56 @@
+package dev.coracle.transport.grpc.internal.streams;
+
+import dev.coracle.transport.grpc.Verdict;
+import dev.coracle.transport.grpc.internal.local.PeerAdmission;
+import dev.coracle.transport.grpc.internal.support.Logs;
+import dev.coracle.transport.grpc.internal.wire.Statuses;
+import io.grpc.Status;
+import java.net.InetAddress;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/** The open message streams of peers, at most one per peer. Thread-safe. */
+public final class InboundStreams {
+    /** The stream of each peer, the newest one. */
+    private final Map<Long, InboundStream> streams = new ConcurrentHashMap<>();
+
+    private final PeerAdmission admission;
+
+    public InboundStreams(PeerAdmission admission) {
+        this.admission = admission;
+    }
+
+    /** A peer's stream was accepted. An older one is a leftover of a connection that broke. */
+    void opened(long node, InboundStream stream) {
+        InboundStream older = streams.put(node, stream);
+        if (older != null) {
+            older.close(Status.ABORTED.withDescription(Logs.node(node) + " opened a newer stream"));
+        }
+        // It may have been removed since it was examined; remove() looks at the streams after it noted that.
+        refuseIfRemoved(node);
+    }
+
+    /** Ends a peer's stream with a refusal if the peer was removed. */
+    public void refuseIfRemoved(long node) {
+        Verdict verdict = admission.removedVerdictOf(node);
+        InboundStream stream = streams.get(node);
+        if (stream != null && !verdict.isAccepted()) {
+            stream.refuse(verdict);
+        }
+    }
+
+    /** The IP address of a peer that is sending frames to this node now; null if it is not. */
+    public @Nullable InetAddress sourceOf(long node) {
+        InboundStream stream = streams.get(node);
+        return stream == null ? null : stream.sourceOfFrames();
+    }
+
+    void closed(long node, InboundStream stream) {
+        streams.remove(node, stream);
+    }
+
+    public void closeAll() {
+        streams.values().forEach(stream -> stream.close(Status.UNAVAILABLE.withDescription(Statuses.CLOSING)));
+    }
+}

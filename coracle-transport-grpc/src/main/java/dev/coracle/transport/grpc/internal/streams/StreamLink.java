@@ -1,0 +1,366 @@
+package dev.coracle.transport.grpc.internal.streams;
+
+import dev.coracle.codec.Codec;
+import dev.coracle.codec.CodecException;
+import dev.coracle.node.transport.HostPort;
+import dev.coracle.raft.Message;
+import dev.coracle.transport.grpc.RefusalCode;
+import dev.coracle.transport.grpc.Verdict;
+import dev.coracle.transport.grpc.internal.dial.Dialer;
+import dev.coracle.transport.grpc.internal.frames.FrameConnection;
+import dev.coracle.transport.grpc.internal.frames.FramedClientCall;
+import dev.coracle.transport.grpc.internal.local.GrpcSettings;
+import dev.coracle.transport.grpc.internal.local.Inbox;
+import dev.coracle.transport.grpc.internal.local.LocalIdentity;
+import dev.coracle.transport.grpc.internal.support.Logs;
+import dev.coracle.transport.grpc.internal.support.Scheduler;
+import dev.coracle.transport.grpc.internal.support.Watchdog;
+import dev.coracle.transport.grpc.internal.wire.Batch;
+import dev.coracle.transport.grpc.internal.wire.GrpcMethods;
+import dev.coracle.transport.grpc.internal.wire.HandshakeCodec;
+import dev.coracle.transport.grpc.internal.wire.HandshakeReply;
+import dev.coracle.transport.grpc.internal.wire.Payload;
+import dev.coracle.transport.grpc.internal.wire.Statuses;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Grpc;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.netty.util.NetUtil;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The way to one of our own nodes: one long call, on which batches follow the handshake. Whatever waits when the call
+ * becomes ready leaves as one frame.
+ *
+ * <p>The call begins over gRPC, which all versions speak. If the peer's answer says that it takes a {@link FrameConnection},
+ * the link begins once more with one, before any message has left.
+ *
+ * <p>Caches keep the old IP address of a peer that has moved. So when its name does not lead to the peer, every other attempt
+ * guesses the IP address that the peer's own stream shows. That may be a proxy's, so requests follow only after a handshake there.
+ */
+public final class StreamLink extends PeerLink {
+    private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
+
+    /** How much gRPC may hold for the socket before messages wait here, where they are bounded and become one batch. */
+    private static final int READY_BYTES = 256 << 10;
+
+    private final Dialer dialer;
+    private final LocalIdentity identity;
+    private final Codec<Batch> batchCodec;
+    private @Nullable Attempt current;
+    private Verdict lastRefusal = Verdict.ACCEPTED;
+
+    /** Whether the last connection with frames ended before the peer had accepted it: then gRPC's is kept. */
+    private boolean framesFailed;
+
+    private volatile @Nullable SocketAddress snapshotAddress;
+
+    private final Supplier<@Nullable InetAddress> source;
+
+    /** Whether the last attempt went by the peer's name, and was not accepted. */
+    private boolean nameFailed;
+
+    /** @param source tells the peer's IP address while it calls this node */
+    public StreamLink(
+            GrpcSettings config,
+            Inbox inbox,
+            Scheduler scheduler,
+            Dialer dialer,
+            LocalIdentity identity,
+            long peer,
+            Supplier<@Nullable InetAddress> source) {
+        super(config, inbox, scheduler, peer);
+        this.dialer = dialer;
+        this.identity = identity;
+        batchCodec = new Batch.Format(config.messageCodec(), config.maxFrameMessages);
+        this.source = source;
+    }
+
+    @Override
+    protected void connect(String target) {
+        ManagedChannel channel = dialer.channel(target);
+        HostPort named = HostPort.parse(target, "address");
+        boolean isName = NetUtil.createByteArrayFromIpAddressString(named.host()) == null;
+        InetAddress guess = nameFailed && isName && dialer.opensFrames() ? source.get() : null;
+        nameFailed = guess == null;
+        if (guess != null) {
+            beginFrames(target, channel, new InetSocketAddress(guess, named.port()), guess);
+            return;
+        }
+        ClientCall<Payload, byte[]> call = channel.newCall(
+                GrpcMethods.MESSAGES.client,
+                CallOptions.DEFAULT.withExecutor(Runnable::run).withOnReadyThreshold(READY_BYTES));
+        begin(new Attempt(target, channel, call, null, null));
+    }
+
+    private void beginFrames(String target, ManagedChannel channel, SocketAddress remote, @Nullable InetAddress guess) {
+        FramedClientCall call =
+                dialer.newFramedCall(remote, target, FrameConnection.PREFACE, config.maxFrameBytes, Runnable::run);
+        begin(new Attempt(target, channel, call, remote, guess));
+        InetAddress own = identity.listenAddress.getAddress();
+        if (!own.isAnyLocalAddress()) {
+            // On a machine with several IP addresses, the connection may come from another one.
+            call.sendLocation(own);
+        }
+    }
+
+    private void begin(Attempt attempt) {
+        current = attempt;
+        ClientCall<Payload, byte[]> call = attempt.call;
+        call.start(attempt, new Metadata());
+        call.request(1);
+        call.sendMessage(Payload.of(HandshakeCodec.INSTANCE, identity.handshakeWith(peer)));
+    }
+
+    @Override
+    protected void disconnect(String reason) {
+        framesFailed = false;
+        snapshotAddress = null;
+        if (current != null) {
+            Attempt attempt = current;
+            current = null;
+            attempt.end();
+            attempt.call.cancel(reason, null);
+        }
+    }
+
+    @Override
+    protected boolean isConnected() {
+        return current != null;
+    }
+
+    @Override
+    protected void finish() {
+        if (current != null) {
+            // The peer ends the call when it has seen its end.
+            current.end();
+            current.call.halfClose();
+            current = null;
+        }
+    }
+
+    @Override
+    public @Nullable SocketAddress snapshotAddress() {
+        return snapshotAddress;
+    }
+
+    @Override
+    protected void pump() {
+        Attempt attempt = current;
+        if (attempt == null || !attempt.accepted) {
+            return;
+        }
+        while (!queue.isEmpty() && attempt.call.isReady()) {
+            attempt.call.sendMessage(nextFrame());
+        }
+    }
+
+    private Payload nextFrame() {
+        List<Message> messages = new ArrayList<>(Math.min(queue.size(), config.maxFrameMessages));
+        List<byte[]> notes = new ArrayList<>();
+        int size = Batch.OVERHEAD_BYTES;
+        for (Queued next = queue.peek();
+                next != null
+                        && messages.size() + notes.size() < config.maxFrameMessages
+                        && (messages.isEmpty() || size + frameBytes(next) <= config.maxFrameBytes);
+                next = queue.peek()) {
+            size += frameBytes(next);
+            if (next.message() != null) {
+                messages.add(next.message());
+            }
+            if (next.note() != null) {
+                notes.add(next.note());
+            }
+            release(queue.remove());
+        }
+        return Payload.of(batchCodec, new Batch(config.group, messages, notes));
+    }
+
+    private static int frameBytes(Queued queued) {
+        return queued.sizeBytes() + Batch.MESSAGE_OVERHEAD_BYTES;
+    }
+
+    private void onAnswer(Attempt attempt, byte[] bytes) {
+        if (attempt != current) {
+            // Its end comes behind what has still to be read.
+            attempt.call.request(1);
+            return;
+        }
+        attempt.watchdog.progressed();
+        HandshakeReply answer;
+        try {
+            answer = HandshakeReply.CODEC.decode(bytes);
+        } catch (CodecException e) {
+            abandon(attempt, "its answer is damaged: " + e.getMessage());
+            return;
+        }
+        if (attempt.accepted) {
+            onSignOfLife(attempt, answer);
+            return;
+        }
+        Verdict verdict = answer.verdict();
+        if (verdict.isAccepted()) {
+            verdict = config.admission.admitReceiver(peer, answer.incarnation());
+        }
+        SocketAddress remote = attempt.call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
+        if (verdict.isAccepted()
+                && answer.frames() >= HandshakeReply.MESSAGES
+                && mayUseFrames(attempt)
+                && remote != null) {
+            finish();
+            beginFrames(attempt.target, attempt.channel, remote, null);
+        } else if (verdict.isAccepted()) {
+            snapshotAddress = answer.frames() >= HandshakeReply.SNAPSHOTS ? attempt.framed : null;
+            onAccepted(attempt, answer.incarnation());
+        } else if (attempt.guess != null) {
+            // Whoever listens there is not known to be the peer, so its refusal means nothing.
+            abandon(attempt, "it is not at " + attempt.guess.getHostAddress() + " either");
+        } else {
+            // Another node may have got the peer's IP address: the next attempt looks the name up again.
+            dialer.discard(attempt.target, attempt.channel);
+            onRefused(attempt, verdict);
+        }
+    }
+
+    private boolean mayUseFrames(Attempt attempt) {
+        return attempt.framed == null && !framesFailed && dialer.opensFrames();
+    }
+
+    private void onAccepted(Attempt attempt, long incarnation) {
+        attempt.accepted = true;
+        nameFailed = false;
+        if (attempt.guess != null) {
+            dialer.redirect(attempt.target, attempt.guess);
+        }
+        lastRefusal = Verdict.ACCEPTED;
+        arrived();
+        config.listener.connected(peer, incarnation);
+        caughtUp();
+        attempt.call.request(1);
+        pump();
+    }
+
+    private void onSignOfLife(Attempt attempt, HandshakeReply answer) {
+        if (answer.verdict().isAccepted()) {
+            healthy();
+            attempt.call.request(1);
+        } else {
+            onRefused(attempt, answer.verdict());
+        }
+    }
+
+    private void onRefused(Attempt attempt, Verdict verdict) {
+        if (!verdict.equals(lastRefusal)) {
+            lastRefusal = verdict;
+            if (verdict.code() == RefusalCode.REMOVED) {
+                LOG.info("{} at {}: {}", Logs.node(peer), attempt.target, verdict.text());
+            } else {
+                LOG.warn("{} at {}: refused, {}", Logs.node(peer), attempt.target, verdict);
+            }
+            config.listener.refused(peer, verdict.code(), verdict.text());
+        }
+        if (attempt == current) {
+            disconnect("refused");
+            tryAgain();
+        }
+    }
+
+    private void abandon(Attempt attempt, String trouble) {
+        if (attempt == current) {
+            disconnect(trouble);
+            lost(attempt, trouble);
+        }
+    }
+
+    private void lost(Attempt attempt, String trouble) {
+        framesFailed = attempt.framed != null && attempt.guess == null && !attempt.accepted;
+        snapshotAddress = null;
+        lost(trouble);
+    }
+
+    private void onSilent(Attempt attempt) {
+        if (attempt == current) {
+            // Nobody may be at the other end of this connection: the next attempt gets another one.
+            dialer.discard(attempt.target, attempt.channel);
+            abandon(attempt, "no sign of life for " + config.silenceTimeout.toMillis() + " ms");
+        }
+    }
+
+    private void onClose(Attempt attempt, Status status) {
+        if (status.getCode() == Status.Code.UNAVAILABLE) {
+            dialer.discard(attempt.target, attempt.channel);
+        }
+        if (attempt == current) {
+            current = null;
+            attempt.end();
+            lost(attempt, status.isOk() ? "it ended the stream" : Statuses.text(status));
+        }
+    }
+
+    /** One call. Its callbacks come on the network's threads. */
+    private final class Attempt extends ClientCall.Listener<byte[]> {
+        final String target;
+        final ManagedChannel channel;
+        final ClientCall<Payload, byte[]> call;
+        final Watchdog watchdog;
+
+        /** Where the connection leads if it carries frames; null if it is gRPC's. */
+        final @Nullable SocketAddress framed;
+
+        /** The IP address that is tried in place of the peer's name; usually null. */
+        final @Nullable InetAddress guess;
+
+        boolean accepted;
+
+        Attempt(
+                String target,
+                ManagedChannel channel,
+                ClientCall<Payload, byte[]> call,
+                @Nullable SocketAddress framed,
+                @Nullable InetAddress guess) {
+            this.guess = guess;
+            this.framed = framed;
+            this.target = target;
+            this.channel = channel;
+            this.call = call;
+            this.watchdog = new Watchdog(scheduler, config.silenceTimeout, () -> serial.execute(() -> onSilent(this)));
+        }
+
+        void end() {
+            watchdog.stop();
+            if (guess != null && accepted) {
+                dialer.redirect(target, null);
+            }
+        }
+
+        @Override
+        public void onMessage(byte[] bytes) {
+            serial.execute(() -> onAnswer(this, bytes));
+        }
+
+        @Override
+        public void onReady() {
+            serial.execute(() -> {
+                pump();
+                if (accepted && queue.isEmpty()) {
+                    caughtUp();
+                }
+            });
+        }
+
+        @Override
+        public void onClose(Status status, Metadata trailers) {
+            serial.execute(() -> StreamLink.this.onClose(this, status));
+        }
+    }
+}

@@ -1,0 +1,14 @@
+package dev.coracle.transport.grpc.internal.support;
+
+/** The names that the transport uses in the log. */
+public final class Logs {
+    /** The logger of all classes of the transport. Users configure it by this name. */
+    public static final String LOGGER_NAME = "dev.coracle.transport.grpc.GrpcTransport";
+
+    private Logs() {}
+
+    /** Formats a node id for a log line or an error text. */
+    public static String node(long id) {
+        return "node " + Long.toUnsignedString(id);
+    }
+}

@@ -1,0 +1,76 @@
+package dev.coracle.transport.grpc.internal.support;
+
+import dev.coracle.node.transport.DaemonThreads;
+import dev.coracle.node.transport.Waiting;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.nio.NioEventLoopGroup;
+import java.util.List;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/** The event loops that serve sockets, and the thread pools that process calls. */
+public final class NetworkThreads {
+    private static final int CALL_THREADS = 4;
+
+    private static final int CONTROL_THREADS = 2;
+
+    public final EventLoopGroup eventLoops;
+
+    /** Runs the handlers of incoming requests, which the application can block. */
+    public final ThreadPoolExecutor handlers = DaemonThreads.pool("coracle-call", CALL_THREADS);
+
+    /** Hands answers to their callers, whose codecs can block. */
+    public final ThreadPoolExecutor answers = DaemonThreads.pool("coracle-call-answer", CALL_THREADS);
+
+    /** Sends frames, and fails calls, also at their deadlines. Runs no handler, no caller's codec and no look-up. */
+    public final ThreadPoolExecutor control = DaemonThreads.pool("coracle-call-control", CONTROL_THREADS);
+
+    private final List<ThreadPoolExecutor> pools = List.of(handlers, answers, control);
+
+    /** Ends requests whose time is up. Its thread begins with the first one. */
+    public final Scheduler timer = new Scheduler("coracle-call-timer");
+
+    public NetworkThreads(int ioThreads) {
+        eventLoops = newEventLoops("coracle-net", ioThreads);
+    }
+
+    /**
+     * Event loops over the JDK's selectors. Netty 4.2 deprecates their class, but Netty 4.1, which many applications
+     * bring along, lacks its successor: only this method names it.
+     */
+    @SuppressWarnings("deprecation")
+    private static EventLoopGroup newEventLoops(String name, int threads) {
+        return new NioEventLoopGroup(threads, DaemonThreads.named(name));
+    }
+
+    /** Sets who hears of errors that end a thread of calls. To be called before the first call. */
+    public void onError(Consumer<Throwable> listener) {
+        for (ThreadPoolExecutor pool : pools) {
+            ThreadFactory threads = pool.getThreadFactory();
+            pool.setThreadFactory(task -> {
+                Thread thread = threads.newThread(task);
+                thread.setUncaughtExceptionHandler((ended, error) -> listener.accept(error));
+                return thread;
+            });
+        }
+    }
+
+    /** Runs a task that fails a call: at its deadline, or when the network is closed. */
+    public ScheduledFuture<?> atDeadline(long leftNanos, Runnable expire) {
+        return timer.schedule(() -> control.execute(expire), leftNanos, TimeUnit.NANOSECONDS);
+    }
+
+    /** Ends the threads. */
+    public void close(long timeoutMillis) {
+        pools.forEach(ThreadPoolExecutor::shutdown);
+        pools.forEach(pool -> Waiting.upTo(timeoutMillis / pools.size(), pool::awaitTermination));
+        var ended = eventLoops.shutdownGracefully(0, timeoutMillis, TimeUnit.MILLISECONDS);
+        Waiting.upTo(timeoutMillis, ended::await);
+        // Calls that are still open have their answers behind a blocked thread. Their deadlines are brought forward.
+        List.copyOf(timer.getQueue()).forEach(Runnable::run);
+        timer.shutdownNow();
+    }
+}

@@ -1,0 +1,49 @@
+package dev.coracle.transport.grpc.internal.support;
+
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Runs tasks one after the other, in their order, on the threads of another executor. */
+public final class SerialExecutor implements Executor {
+    private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
+
+    private final Executor threads;
+    private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+
+    /** How many tasks have not ended. */
+    private final AtomicInteger open = new AtomicInteger();
+
+    public SerialExecutor(Executor threads) {
+        this.threads = threads;
+    }
+
+    @Override
+    public void execute(Runnable task) {
+        tasks.add(task);
+        if (open.getAndIncrement() == 0) {
+            try {
+                threads.execute(this::runAll);
+            } catch (RejectedExecutionException e) {
+                // The transport is closing, and the last tasks still have to give back what they hold.
+                runAll();
+            }
+        }
+    }
+
+    private void runAll() {
+        do {
+            Runnable task = tasks.remove();
+            try {
+                task.run();
+            } catch (Throwable e) {
+                // Nothing that one task throws keeps the others from running.
+                LOG.error("a task failed", e);
+            }
+        } while (open.decrementAndGet() > 0);
+    }
+}

@@ -1,0 +1,82 @@
+package dev.coracle.transport.grpc.internal.wire;
+
+import dev.coracle.transport.grpc.CallException;
+import io.grpc.Status;
+import java.nio.channels.UnresolvedAddressException;
+import javax.net.ssl.SSLHandshakeException;
+import org.jspecify.annotations.Nullable;
+
+/** Translates gRPC statuses into texts and exceptions, and holds the status texts that peers recognise. */
+public final class Statuses {
+    /** What a node says to its peers when it ends in good order, and before it takes messages. */
+    public static final String CLOSING = "the node is closing";
+
+    public static final String STARTING = "the node is starting";
+
+    private Statuses() {}
+
+    /**
+     * What a status means to the caller.
+     *
+     * @param refused whether the node marked it as a refusal
+     * @param sent whether the request was handed to a connection
+     */
+    public static CallException toException(Status status, boolean refused, boolean sent, String address) {
+        String text = address + ": " + text(status);
+        if (refused) {
+            // All versions refuse with this code and these words, which makes them part of the protocol.
+            if (status.getCode() == Status.Code.FAILED_PRECONDITION
+                    && text(status).startsWith("cluster: it is ")) {
+                return CallException.otherCluster(text);
+            }
+            boolean overloaded = status.getCode() == Status.Code.RESOURCE_EXHAUSTED;
+            return new CallException(
+                    overloaded ? CallException.Kind.OVERLOADED : CallException.Kind.REFUSED, false, text);
+        }
+        for (Throwable cause = status.getCause(); cause != null; cause = cause.getCause()) {
+            if (cause instanceof SSLHandshakeException) {
+                return new CallException(CallException.Kind.UNTRUSTED, false, text);
+            }
+        }
+        return switch (status.getCode()) {
+            case DEADLINE_EXCEEDED -> new CallException(CallException.Kind.DEADLINE, sent, text);
+            // Broken off somewhere between the two, or in the middle of the work.
+            case UNAVAILABLE, CANCELLED, UNKNOWN, INTERNAL, RESOURCE_EXHAUSTED, DATA_LOSS ->
+                new CallException(CallException.Kind.UNREACHABLE, sent, text);
+            case UNIMPLEMENTED -> new CallException(CallException.Kind.UNKNOWN_METHOD, false, text);
+            default -> new CallException(CallException.Kind.REFUSED, false, text);
+        };
+    }
+
+    /** A status as one line: its description, or its cause where gRPC says more there. */
+    public static String text(Status status) {
+        if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
+            // gRPC tells by the nanosecond what it did meanwhile.
+            return "no answer in time";
+        }
+        String description = status.getDescription();
+        Throwable cause = status.getCause();
+        if (cause instanceof UnresolvedAddressException) {
+            return "unknown host";
+        }
+        String text = description == null ? status.getCode().toString() : description;
+        String reason = reason(cause);
+        if (!reason.isEmpty()) {
+            text = text.equals("io exception") ? reason : text + " (" + reason + ")";
+        }
+        if (text.equals("io exception") || text.equals("Network closed for unknown reason")) {
+            text = "the connection was closed without a reason, as happens between a node with TLS and one without, or"
+                    + " with a certificate that is refused";
+        }
+        return text.lines().findFirst().orElse(text);
+    }
+
+    /** The innermost cause that says something; empty if none does. */
+    private static String reason(@Nullable Throwable cause) {
+        String reason = cause == null ? "" : cause.getClass().getSimpleName();
+        for (Throwable next = cause; next != null; next = next.getCause()) {
+            reason = next.getMessage() == null ? reason : next.getMessage();
+        }
+        return reason;
+    }
+}

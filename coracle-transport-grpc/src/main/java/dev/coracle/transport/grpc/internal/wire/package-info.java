@@ -1,0 +1,11 @@
+/**
+ * The messages of the protocol, their codecs, the gRPC method descriptors and the meaning of statuses.
+ *
+ * <p>It may use the value types and callback interfaces of the API, and {@code support}.
+ *
+ * <p>This package is internal and not covered by the API's compatibility promise.
+ */
+@NullMarked
+package dev.coracle.transport.grpc.internal.wire;
+
+import org.jspecify.annotations.NullMarked;
