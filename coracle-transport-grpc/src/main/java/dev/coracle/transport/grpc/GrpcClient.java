@@ -35,10 +35,10 @@ public final class GrpcClient implements AutoCloseable {
     public static GrpcClient open(long clusterId, ChannelCredentials credentials) {
         int maxFrameBytes = GrpcTransportConfig.DEFAULT_MAX_FRAME_BYTES;
         NetworkThreads threads = new NetworkThreads(1);
-        Dialer dialer = new Dialer(credentials, threads, maxFrameBytes, CallClient.MOST_CONNECTIONS);
+        Dialer dialer = new Dialer(credentials, threads, maxFrameBytes, CallClient.MAX_CONNECTIONS);
         CallClient calls = new CallClient(threads, dialer, 0, maxFrameBytes, GrpcTransportConfig.DEFAULT_MAX_CALLS);
         return new GrpcClient(calls, clusterId, () -> {
-            calls.endFrames();
+            calls.closeStreams();
             dialer.close(CLOSE_MILLIS);
             threads.close(CLOSE_MILLIS);
         });

@@ -277,7 +277,7 @@ public final class GrpcTransport implements Transport {
     private void closeThreads() {
         scheduler.shutdownNow();
         server.terminate(CLOSE_MILLIS);
-        calls.endFrames();
+        calls.closeStreams();
         dialer.close(CLOSE_MILLIS);
         server.dropSnapshots();
         // What still runs there may answer a call: the threads that would carry the answer end last.

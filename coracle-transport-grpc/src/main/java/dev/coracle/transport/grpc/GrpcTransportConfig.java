@@ -28,7 +28,7 @@ public final class GrpcTransportConfig implements Cloneable {
     /** The default of {@link Builder#maxCalls}. */
     public static final int DEFAULT_MAX_CALLS = GrpcSettings.DEFAULT_MAX_CALLS;
 
-    private static final int MOST_MESSAGE_BYTES = 2_000 << 20;
+    private static final int MAX_MESSAGE_BYTES = 2_000 << 20;
     private static final int MIN_INCOMING_CONNECTIONS = 48;
 
     final GrpcSettings settings;
@@ -205,10 +205,10 @@ public final class GrpcTransportConfig implements Cloneable {
          */
         public Builder maxSnapshotMessageBytes(int value) {
             require(
-                    value > 0 && value <= MOST_MESSAGE_BYTES,
+                    value > 0 && value <= MAX_MESSAGE_BYTES,
                     "maxSnapshotMessageBytes",
                     value,
-                    "must be more than 0 and at most " + MOST_MESSAGE_BYTES);
+                    "must be more than 0 and at most " + MAX_MESSAGE_BYTES);
             settings.maxSnapshotMessageBytes = value;
             return this;
         }
@@ -250,7 +250,7 @@ public final class GrpcTransportConfig implements Cloneable {
          */
         public Builder maxAnswerBytes(long value) {
             require(value > 0, "maxAnswerBytes", value, "must be more than 0");
-            settings.answerBudget = new ReplyBudget(value);
+            settings.replyBudget = new ReplyBudget(value);
             return this;
         }
 

@@ -148,7 +148,7 @@ class FramedCallsTest {
         assertFails(
                         caller.call(address, ANSWER_MUCH, bytes("x"), LONG),
                         CallException.Kind.UNREACHABLE,
-                        "is more than the caller takes, 65536")
+                        "exceeds the caller's limit of 65536")
                 .matches(CallException::mayHaveArrived);
         RecordingInbound.next(waiting).answer(bytes("y"));
         assertThat(other.get()).isEqualTo(bytes("y"));

@@ -144,7 +144,7 @@ class GrpcPeerTest {
         Message.InstallSnapshot install = install(node, 1);
         RawPeer snapshot =
                 peer(transport, GrpcMethods.SNAPSHOT).send(Payload.of(HEADS, new SnapshotHead(handshake, install, 0)));
-        assertThat(snapshot.snapshotAnswer().answer().verdict()).isEqualTo(Verdict.refused(code, text));
+        assertThat(snapshot.snapshotAnswer().handshake().verdict()).isEqualTo(Verdict.refused(code, text));
     }
 
     @Test
@@ -267,19 +267,19 @@ class GrpcPeerTest {
 
     @Test
     void anOrderThatNeverLeavesANodeEndsTheStream() throws Exception {
-        assertStreamEnds(batch(new Message.Hup()), "Message.type: MsgHup never leaves a node");
+        assertStreamEnds(batch(new Message.Hup()), "Message.type: MsgHup is a local message and must not be sent");
     }
 
     @Test
     void aSnapshotWithoutItsDataEndsTheStream() throws Exception {
-        assertStreamEnds(batch(install(2, 1)), "MsgSnap travels with its data only");
+        assertStreamEnds(batch(install(2, 1)), "MsgSnap is only allowed in a snapshot transfer");
     }
 
     @Test
     void aBatchOfAnotherGroupEndsTheStream() throws Exception {
         assertStreamEnds(
                 Payload.of(BATCHES, new Batch(4, List.of(heartbeat(2, 1, 0)), List.of())),
-                "Batch.group: 4 is not that of the handshake, 0");
+                "Batch.group: 4 differs from the handshake's group 0");
     }
 
     @Test
@@ -462,7 +462,8 @@ class GrpcPeerTest {
     @Test
     void aSnapshotThatEndsEarlyIsRefused() throws Exception {
         GrpcTransport transport = open(config(1), inbound);
-        assertDataLoss(snapshot(transport, 2).send(chunk(0, (byte) 1)).finish(), "it ended before its end");
+        assertDataLoss(
+                snapshot(transport, 2).send(chunk(0, (byte) 1)).finish(), "the stream ended before the last chunk");
     }
 
     @Test

@@ -6,6 +6,7 @@ import dev.coracle.contracts.RecordingInbound;
 import dev.coracle.contracts.TransportContract;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.Transport;
+import dev.coracle.transport.grpc.internal.support.Logs;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
@@ -31,6 +32,11 @@ public class GrpcTransportTest extends TransportContract {
     @Override
     protected String addressOf(Transport transport) {
         return ((GrpcTransport) transport).boundAddress();
+    }
+
+    @Test
+    void theLoggerHasTheNameThatUsersConfigure() {
+        assertThat(Logs.LOGGER_NAME).isEqualTo(GrpcTransport.class.getName());
     }
 
     @Test

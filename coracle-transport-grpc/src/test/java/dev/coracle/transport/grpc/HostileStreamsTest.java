@@ -97,7 +97,7 @@ class HostileStreamsTest {
                 CallPart.CODEC,
                 List.of(
                         CallPart.request(7, DATA),
-                        CallPart.answer(8, Status.ABORTED.withDescription("no"), true, null)));
+                        CallPart.reply(8, Status.ABORTED.withDescription("no"), true, null)));
     }
 
     /** A call that a stranger makes: what it sends, of which one is damaged. */

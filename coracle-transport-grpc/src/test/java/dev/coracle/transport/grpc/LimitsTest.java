@@ -100,7 +100,7 @@ class LimitsTest {
 
     private static GrpcClient connected(GrpcClient client, String address, boolean frames) throws Exception {
         if (!frames) {
-            client.calls.endFrames();
+            client.calls.closeStreams();
         }
         do {
             client.call(address, ECHO, NOTHING, LONG).get();
@@ -160,7 +160,7 @@ class LimitsTest {
             socket(address);
         }
         GrpcClient late = client();
-        late.calls.endFrames();
+        late.calls.closeStreams();
         assertOverloaded(late.call(address, COMMAND, NOTHING, LONG), "connections of more clients");
         assertThat(commands).hasValue(0);
         assertThat(late.call(address, JOIN, NOTHING, LONG)).succeedsWithin(LONG);
@@ -196,13 +196,13 @@ class LimitsTest {
         send(stalled, CallPart.request(1, CallRequest.CODEC.encode(new CallRequest(0, 0, WAIT, Bytes.EMPTY))));
         RecordingInbound.next(waiting).answer(new byte[15 << 20]);
 
-        assertOverloaded(client.call(address, QUERY, NOTHING, LONG), "bytes of answers");
+        assertOverloaded(client.call(address, QUERY, NOTHING, LONG), "bytes of replies");
         assertThat(client.call(address, ECHO, new byte[1_000], LONG))
                 .as("a small answer")
                 .succeedsWithin(LONG);
         assertFails(client.call(address, COMMAND, NOTHING, LONG), CallException.Kind.UNREACHABLE, "was dropped")
                 .matches(CallException::mayHaveArrived);
-        assertOverloaded(client.call(address, COMMAND, NOTHING, LONG), "bytes of answers");
+        assertOverloaded(client.call(address, COMMAND, NOTHING, LONG), "bytes of replies");
         assertThat(commands).hasValue(1);
         assertThat(node(config(1)).call(address, COMMAND, NOTHING, LONG))
                 .as("a member")

@@ -10,20 +10,20 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
-/** Sends the parts that many threads hand in. What comes while a frame is being sent shares the next one. */
+/** Batches requests or replies from many threads into frames. Parts queued during one send share the next frame. */
 public final class CallBatcher {
 
     private final Executor executor;
     private final BooleanSupplier isReady;
     private final Consumer<List<CallPart>> frames;
-    private final Queue<CallPart> waiting = new ConcurrentLinkedQueue<>();
+    private final Queue<CallPart> queue = new ConcurrentLinkedQueue<>();
 
-    /** Whether a thread sends, or is about to. */
+    /** Whether a thread is sending or has been scheduled to send. */
     private final AtomicBoolean sending = new AtomicBoolean();
 
     /**
-     * @param executor where parts are sent that are not alone
-     * @param isReady whether the connection takes more now; {@link #resume} tells when it does again
+     * @param executor sends the parts that are batched
+     * @param isReady whether the connection is writable; call {@link #resume} when it becomes writable again
      * @param frames sends one frame
      */
     CallBatcher(Executor executor, BooleanSupplier isReady, Consumer<List<CallPart>> frames) {
@@ -32,49 +32,49 @@ public final class CallBatcher {
         this.frames = frames;
     }
 
-    /** The longest frame, if a part in a frame of its own may make it so long. */
-    public static int mostFrameBytes(int maxFrameBytes) {
+    /** The effective frame limit: the configured one, but at least the size of a full batch. */
+    public static int frameLimit(int maxFrameBytes) {
         return Math.max(maxFrameBytes, CallPart.FRAME_BYTES);
     }
 
     /**
-     * Sends a part soon.
+     * Queues a part for sending.
      *
-     * @param alone whether no other part is expected with it, so that waking a thread for them would not pay
+     * @param alone true if no other part is expected soon; the calling thread then sends it, which saves a wake-up
      */
     void send(CallPart part, boolean alone) {
-        waiting.add(part);
+        queue.add(part);
         if (!alone) {
             resume();
         } else if (sending.compareAndSet(false, true)) {
             if (isReady.getAsBoolean()) {
                 sendFrame();
             }
-            rest();
+            finishSending();
         }
     }
 
-    /** Tells whether nothing waits. */
+    /** Whether the queue is empty. */
     boolean isEmpty() {
-        return waiting.isEmpty();
+        return queue.isEmpty();
     }
 
-    /** Sends what waits, also what the connection did not take before. */
+    /** Schedules the sending of queued parts if the connection is writable. */
     void resume() {
-        if (!waiting.isEmpty() && isReady.getAsBoolean() && sending.compareAndSet(false, true)) {
-            executor.execute(this::sendWaiting);
+        if (!queue.isEmpty() && isReady.getAsBoolean() && sending.compareAndSet(false, true)) {
+            executor.execute(this::drain);
         }
     }
 
-    private void sendWaiting() {
-        while (!waiting.isEmpty() && isReady.getAsBoolean()) {
+    private void drain() {
+        while (!queue.isEmpty() && isReady.getAsBoolean()) {
             sendFrame();
         }
-        rest();
+        finishSending();
     }
 
-    /** Looks once more for what was handed in, and for a connection that became ready, while this thread was sending. */
-    private void rest() {
+    /** Checks again, because parts may have been queued, or the connection become writable, during the send. */
+    private void finishSending() {
         sending.set(false);
         resume();
     }
@@ -82,12 +82,12 @@ public final class CallBatcher {
     private void sendFrame() {
         List<CallPart> frame = new ArrayList<>();
         long bytes = 0;
-        for (CallPart next = waiting.peek();
+        for (CallPart next = queue.peek();
                 next != null && (frame.isEmpty() || bytes + next.maxBytes() <= CallPart.FRAME_BYTES);
-                next = waiting.peek()) {
+                next = queue.peek()) {
             frame.add(next);
             bytes += next.maxBytes();
-            waiting.remove();
+            queue.remove();
         }
         if (!frame.isEmpty()) {
             frames.accept(frame);

@@ -32,17 +32,17 @@ import org.jspecify.annotations.Nullable;
 /** Sends requests: in frames to nodes that offer them, otherwise as unary gRPC calls. Thread-safe. */
 public final class CallClient {
 
-    public static final int MOST_CONNECTIONS = 256;
+    public static final int MAX_CONNECTIONS = 256;
 
     private final Dialer dialer;
     private final NetworkThreads threads;
     private final long from;
     private final int maxRequestBytes;
     private final int maxCalls;
-    private final AtomicInteger calls = new AtomicInteger();
+    private final AtomicInteger pendingCalls = new AtomicInteger();
 
-    /** By address, for nodes that take requests in frames. */
-    private final Map<String, OutgoingCallStream> framed = new ConcurrentHashMap<>();
+    /** The call streams by address, for nodes that accept requests in frames. */
+    private final Map<String, OutgoingCallStream> streams = new ConcurrentHashMap<>();
 
     private boolean closed;
 
@@ -60,8 +60,8 @@ public final class CallClient {
             throw new IllegalArgumentException("kind " + kind + " must not be negative");
         }
         CallRequest call = new CallRequest(clusterId, from, kind, Bytes.of(request));
-        OutgoingCallStream frames = framed.get(address);
-        // A long request would hold up the others on the one connection.
+        OutgoingCallStream frames = streams.get(address);
+        // A large request would delay the others on the shared connection.
         if (frames != null && frames.isOpen() && request.length <= CallPart.FRAME_BYTES / 2) {
             CompletableFuture<byte[]> future = call(frames, address, CallRequest.CODEC.encode(call), timeout);
             if (future != null) {
@@ -71,7 +71,7 @@ public final class CallClient {
         return unary(address, GrpcMethods.CALL, Payload.of(CallRequest.CODEC, call), timeout, bytes -> bytes);
     }
 
-    /** Sends a request in a frame; null if that connection is not used any more. */
+    /** Sends a request in a frame. Returns null if the stream no longer accepts requests. */
     private @Nullable CompletableFuture<byte[]> call(
             OutgoingCallStream frames, String address, byte[] request, Duration timeout) {
         CallException refusal = admit(address, request.length);
@@ -80,54 +80,55 @@ public final class CallClient {
         }
         CompletableFuture<byte[]> future = frames.call(request, timeout);
         if (future == null) {
-            calls.decrementAndGet();
+            pendingCalls.decrementAndGet();
         } else {
-            var unused = future.whenComplete((answer, trouble) -> calls.decrementAndGet());
+            var unused = future.whenComplete((reply, error) -> pendingCalls.decrementAndGet());
         }
         return future;
     }
 
-    /** Counts a request; says why it must not leave, and does not count it then. */
+    /** Counts a request as pending and returns null, or returns the reason for refusing it. */
     private @Nullable CallException admit(String address, int bytes) {
         if (bytes > maxRequestBytes) {
             return refused(address, "a request of " + bytes + " bytes is more than the limit of " + maxRequestBytes);
         }
-        // Behind blocked callbacks, answers stay queued after their requests have timed out.
-        if (calls.incrementAndGet() > maxCalls || threads.answers.getQueue().size() > maxCalls) {
-            calls.decrementAndGet();
+        // If callbacks block, replies stay queued even after their requests have timed out.
+        if (pendingCalls.incrementAndGet() > maxCalls
+                || threads.replies.getQueue().size() > maxCalls) {
+            pendingCalls.decrementAndGet();
             return new CallException(
                     CallException.Kind.OVERLOADED,
                     false,
-                    address + ": more than " + maxCalls + " requests are waiting for their answers");
+                    address + ": more than " + maxCalls + " requests are pending");
         }
         return null;
     }
 
-    /** Opens a connection for requests in frames, unless there is one, or one has just failed. */
+    /** Opens a call stream, unless one exists or one failed recently. */
     private synchronized void openFrames(String address, SocketAddress remote) {
-        framed.values().removeIf(OutgoingCallStream::isOver);
-        boolean wanted = !framed.containsKey(address) && framed.size() < MOST_CONNECTIONS;
-        if (wanted && !closed && dialer.opensFrames()) {
-            OutgoingCallStream fresh =
+        streams.values().removeIf(OutgoingCallStream::isReplaceable);
+        boolean wanted = !streams.containsKey(address) && streams.size() < MAX_CONNECTIONS;
+        if (wanted && !closed && dialer.supportsFrames()) {
+            OutgoingCallStream stream =
                     new OutgoingCallStream(threads, dialer, address, remote, maxRequestBytes + Batch.OVERHEAD_BYTES);
-            framed.put(address, fresh);
-            fresh.begin();
+            streams.put(address, stream);
+            stream.begin();
         }
     }
 
-    /** Tells whether requests to an address leave in frames. */
+    /** Whether requests to an address are sent in frames. */
     public boolean usesFrames(String address) {
-        OutgoingCallStream known = framed.get(address);
-        return known != null && known.isOpen();
+        OutgoingCallStream stream = streams.get(address);
+        return stream != null && stream.isOpen();
     }
 
-    /** Breaks off the requests in frames; no further one leaves in any. */
-    public synchronized void endFrames() {
+    /** Cancels all call streams and their pending requests, and opens no new ones. */
+    public synchronized void closeStreams() {
         closed = true;
-        framed.values().forEach(OutgoingCallStream::end);
+        streams.values().forEach(OutgoingCallStream::end);
     }
 
-    /** What turns an answer's bytes into a value. */
+    /** Decodes the bytes of a reply. */
     public interface Decoder<T> {
         T decode(byte[] bytes) throws CodecException;
     }
@@ -139,25 +140,25 @@ public final class CallClient {
         if (refusal != null) {
             return CompletableFuture.failedFuture(refusal);
         }
-        Sent sent = new Sent();
+        SendTracer sent = new SendTracer();
         Deadline deadline = Deadline.after(Math.max(1, timeout.toNanos()), TimeUnit.NANOSECONDS);
         ClientCall<Payload, byte[]> call = channel.newCall(
                 method.client, CallOptions.DEFAULT.withDeadline(deadline).withStreamTracerFactory(sent));
-        Exchange<T> exchange = new Exchange<>(address, channel, call, sent, deadline, decoder);
-        call.start(exchange, new Metadata());
-        // One more than there may be, so that a second answer is seen as an error.
+        PendingCall<T> pending = new PendingCall<>(address, channel, call, sent, deadline, decoder);
+        call.start(pending, new Metadata());
+        // Ask for two messages, so that a second reply is detected as an error.
         call.request(2);
         call.sendMessage(request);
         call.halfClose();
-        return exchange.future;
+        return pending.future;
     }
 
     private static CallException refused(String address, String text) {
         return new CallException(CallException.Kind.REFUSED, false, address + ": " + text);
     }
 
-    /** Sees whether a request was handed to a connection. */
-    private static final class Sent extends ClientStreamTracer.Factory {
+    /** Records whether a request was written to a connection. */
+    private static final class SendTracer extends ClientStreamTracer.Factory {
         private volatile boolean sent;
 
         @Override
@@ -171,14 +172,14 @@ public final class CallClient {
         }
     }
 
-    /** One request and, in the end, its answer. */
-    private final class Exchange<T> extends ClientCall.Listener<byte[]> {
+    /** A unary gRPC call that waits for its reply. */
+    private final class PendingCall<T> extends ClientCall.Listener<byte[]> {
         final CompletableFuture<T> future = new CompletableFuture<>() {
             @Override
             public boolean cancel(boolean mayInterruptIfRunning) {
                 boolean cancelled = super.cancel(mayInterruptIfRunning);
                 if (cancelled) {
-                    call.cancel("the caller lost interest", null);
+                    call.cancel("cancelled by the caller", null);
                 }
                 return cancelled;
             }
@@ -186,16 +187,16 @@ public final class CallClient {
         private final String address;
         private final ManagedChannel channel;
         private final ClientCall<Payload, byte[]> call;
-        private final Sent sent;
+        private final SendTracer sent;
         private final Deadline deadline;
         private final Decoder<T> decoder;
-        private byte @Nullable [] answer;
+        private byte @Nullable [] reply;
 
-        Exchange(
+        PendingCall(
                 String address,
                 ManagedChannel channel,
                 ClientCall<Payload, byte[]> call,
-                Sent sent,
+                SendTracer sent,
                 Deadline deadline,
                 Decoder<T> decoder) {
             this.address = address;
@@ -208,18 +209,18 @@ public final class CallClient {
 
         @Override
         public void onMessage(byte[] bytes) {
-            answer = bytes;
+            reply = bytes;
         }
 
         @Override
         public void onClose(Status status, Metadata trailers) {
-            calls.decrementAndGet();
+            pendingCalls.decrementAndGet();
             CallException failure = status.isOk()
                     ? null
                     : Statuses.toException(status, trailers.containsKey(RequestDispatcher.REFUSED), sent.sent, address);
             SocketAddress remote = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
             if (status.getCode() == Status.Code.UNAVAILABLE || (failure != null && failure.isOtherCluster())) {
-                // The next call looks the name up again.
+                // The next call resolves the host name again.
                 dialer.discard(address, channel);
             } else if (trailers.containsKey(RequestDispatcher.FRAMES) && remote != null) {
                 threads.control.execute(() -> openFrames(address, remote));
@@ -228,9 +229,9 @@ public final class CallClient {
                 future.completeExceptionally(failure);
                 return;
             }
-            // gRPC no longer watches the deadline, and the threads for answers may all be blocked.
+            // gRPC no longer enforces the deadline, and all reply threads may be blocked.
             Future<?> timer = threads.atDeadline(deadline.timeRemaining(TimeUnit.NANOSECONDS), this::expire);
-            threads.answers.execute(() -> {
+            threads.replies.execute(() -> {
                 timer.cancel(false);
                 complete();
             });
@@ -242,14 +243,14 @@ public final class CallClient {
 
         private void complete() {
             try {
-                if (answer == null) {
-                    throw new CodecException("answer", 0, "there is none");
+                if (reply == null) {
+                    throw new CodecException("reply", 0, "the reply is missing");
                 }
-                future.complete(decoder.decode(answer));
+                future.complete(decoder.decode(reply));
             } catch (CodecException e) {
-                // It was done, but what came of it is not readable.
+                // The request was executed, but its result cannot be decoded.
                 future.completeExceptionally(new CallException(
-                        CallException.Kind.UNREACHABLE, true, address + ": the answer is damaged: " + e.getMessage()));
+                        CallException.Kind.UNREACHABLE, true, address + ": the reply is malformed: " + e.getMessage()));
             }
         }
     }

@@ -29,7 +29,7 @@ public final class CallService implements RequestDispatcher.Handler {
         CallRequest request = CallRequest.CODEC.decode(bytes);
         if (request.clusterId() != 0 && request.clusterId() != clusterId) {
             reply.refused(Status.FAILED_PRECONDITION.withDescription(
-                    PeerAdmission.differs(RefusalCode.CLUSTER, "cluster", clusterId, request.clusterId())
+                    PeerAdmission.mismatch(RefusalCode.CLUSTER, "cluster", clusterId, request.clusterId())
                             .text()));
             return;
         }
@@ -49,7 +49,7 @@ public final class CallService implements RequestDispatcher.Handler {
 
             @Override
             public void answerOrRepeat(byte[] response, Duration patience) {
-                reply.doneOrRepeat(Payload.of(response), patience);
+                reply.doneOrRetry(Payload.of(response), patience);
             }
 
             @Override

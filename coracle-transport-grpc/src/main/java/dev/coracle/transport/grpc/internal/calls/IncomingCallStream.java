@@ -21,54 +21,55 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The requests of one caller that come in frames, many in each. Answers leave as soon as they are there. The next frame is
- * asked for when all requests of this one are being handled, and the caller reads its answers.
+ * The server side of a frame connection that carries one caller's requests, many per frame. Each reply is sent as soon
+ * as it is ready. The next frame is read only when all requests of the current one have been dispatched and the caller
+ * keeps up with reading the replies.
  */
 public final class IncomingCallStream extends ServerCall.Listener<byte[]> {
-    /** Callers end their idle connections sooner: this one is of a caller that vanished. */
-    private static final Duration MOST_IDLE = Duration.ofMinutes(5);
+    /** Callers close idle connections sooner, so this timeout only catches callers that have vanished. */
+    private static final Duration MAX_IDLE = Duration.ofMinutes(5);
 
     private final Scheduler scheduler;
     private final NetworkThreads threads;
-    private final RequestDispatcher unary;
+    private final RequestDispatcher dispatcher;
     private final RequestDispatcher.Handler handler;
     private final ServerCall<byte[], Payload> call;
-    private final CallBatcher answers;
+    private final CallBatcher replies;
 
-    /** The requests that are not answered yet. */
-    private final AtomicInteger open = new AtomicInteger();
+    /** The number of requests without a reply. */
+    private final AtomicInteger pending = new AtomicInteger();
 
-    /** Whether the next frame waits until the caller has read more of the answers. */
-    private final AtomicBoolean pausing = new AtomicBoolean();
+    /** Whether reading is paused until the caller has consumed more replies. */
+    private final AtomicBoolean paused = new AtomicBoolean();
 
     private volatile Watchdog idle;
 
-    /** The longest frame that the caller takes; 0 until the caller has told. */
-    private volatile long mostFrameBytes;
+    /** The largest frame that the caller accepts; 0 until its first frame has arrived. */
+    private volatile long callerFrameLimit;
 
     public IncomingCallStream(
             Scheduler scheduler,
             NetworkThreads threads,
-            RequestDispatcher unary,
+            RequestDispatcher dispatcher,
             RequestDispatcher.Handler handler,
             ServerCall<byte[], Payload> call) {
         this.scheduler = scheduler;
         this.threads = threads;
-        this.unary = unary;
+        this.dispatcher = dispatcher;
         this.handler = handler;
         this.call = call;
-        // A connection that has ended takes everything, and discards it.
-        answers = new CallBatcher(threads.control, () -> call.isReady() || call.isCancelled(), this::send);
+        // A closed connection counts as writable: it discards the replies, which releases their memory.
+        replies = new CallBatcher(threads.control, () -> call.isReady() || call.isCancelled(), this::send);
         idle = newWatchdog();
         call.request(1);
     }
 
     private Watchdog newWatchdog() {
-        return new Watchdog(scheduler, MOST_IDLE, this::onIdle);
+        return new Watchdog(scheduler, MAX_IDLE, this::onIdle);
     }
 
     private void onIdle() {
-        if (open.get() > 0) {
+        if (pending.get() > 0) {
             idle = newWatchdog();
         } else {
             call.close(Status.UNAVAILABLE.withDescription("the connection was idle"), new Metadata());
@@ -85,32 +86,34 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> {
             call.close(Status.INVALID_ARGUMENT.withDescription(e.getMessage()), new Metadata());
             return;
         }
-        if (mostFrameBytes > 0) {
-            threads.handlers.execute(() -> take(parts));
+        if (callerFrameLimit > 0) {
+            threads.handlers.execute(() -> dispatch(parts));
         } else if (parts.size() == 1 && parts.get(0).number() > 0) {
-            mostFrameBytes = parts.get(0).number();
+            callerFrameLimit = parts.get(0).number();
             call.sendMessage(Payload.EMPTY);
             call.request(1);
         } else {
-            call.close(Status.INVALID_ARGUMENT.withDescription("the first frame names no limit"), new Metadata());
+            call.close(
+                    Status.INVALID_ARGUMENT.withDescription("the first frame must state the caller's frame limit"),
+                    new Metadata());
         }
     }
 
-    private void take(List<CallPart> requests) {
-        open.addAndGet(requests.size());
+    private void dispatch(List<CallPart> requests) {
+        pending.addAndGet(requests.size());
         Connection connection = AcceptedConnection.describe(call.getAttributes());
-        AcceptedConnection visitor = call.getAttributes().get(AcceptedConnection.KEY);
+        AcceptedConnection caller = call.getAttributes().get(AcceptedConnection.KEY);
         for (CallPart request : requests) {
-            unary.handle(
+            dispatcher.handle(
                     request.payload(),
                     connection,
-                    visitor,
+                    caller,
                     handler,
                     (status, response, refused, release) ->
-                            answer(request.number(), status, response, refused, release));
+                            reply(request.number(), status, response, refused, release));
         }
-        pausing.set(true);
-        goOn();
+        paused.set(true);
+        requestNextFrame();
     }
 
     private void send(List<CallPart> frame) {
@@ -118,25 +121,25 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> {
                 CallPart.CODEC,
                 frame,
                 () -> frame.forEach(part -> part.release().run())));
-        goOn();
+        requestNextFrame();
     }
 
-    /** Asks for the next frame if all answers have left. */
-    private void goOn() {
-        if (answers.isEmpty() && call.isReady() && pausing.compareAndSet(true, false)) {
+    /** Resumes reading if all queued replies have been sent. */
+    private void requestNextFrame() {
+        if (replies.isEmpty() && call.isReady() && paused.compareAndSet(true, false)) {
             call.request(1);
         }
     }
 
-    private void answer(long number, Status status, @Nullable Payload response, boolean refused, Runnable release) {
-        boolean last = open.decrementAndGet() == 0;
-        CallPart answer = CallPart.answer(number, status, refused, response == null ? null : bytes(response), release);
-        if (answer.maxBytes() > mostFrameBytes) {
-            Status tooLong = Status.UNKNOWN.withDescription("the answer of " + answer.payload().length
-                    + " bytes is more than the caller takes, " + mostFrameBytes);
-            answer = CallPart.answer(number, tooLong, false, null, release);
+    private void reply(long number, Status status, @Nullable Payload response, boolean refused, Runnable release) {
+        boolean last = pending.decrementAndGet() == 0;
+        CallPart reply = CallPart.reply(number, status, refused, response == null ? null : bytes(response), release);
+        if (reply.maxBytes() > callerFrameLimit) {
+            Status tooLong = Status.UNKNOWN.withDescription("the reply of " + reply.payload().length
+                    + " bytes exceeds the caller's limit of " + callerFrameLimit);
+            reply = CallPart.reply(number, tooLong, false, null, release);
         }
-        answers.send(answer, last);
+        replies.send(reply, last);
     }
 
     private static byte[] bytes(Payload payload) {
@@ -145,14 +148,14 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> {
             payload.writeTo(CodedOutputStream.newInstance(bytes));
             return bytes;
         } catch (IOException e) {
-            throw new UncheckedIOException("a payload is not as long as it says", e);
+            throw new UncheckedIOException("a payload differs from its declared size", e);
         }
     }
 
     @Override
     public void onReady() {
-        answers.resume();
-        goOn();
+        replies.resume();
+        requestNextFrame();
     }
 
     @Override
@@ -163,7 +166,7 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> {
     @Override
     public void onComplete() {
         idle.stop();
-        answers.resume();
+        replies.resume();
     }
 
     @Override

@@ -14,62 +14,65 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One request, with or without gRPC: has it handled within the port's limits, and ends it once. */
+/** A request that arrived over gRPC or in a frame. Applies the port's limits and completes the request exactly once. */
 final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Query {
     private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
 
-    /** An answer up to this size takes no more memory than the error that would replace it, and is always sent. */
+    /** A reply up to this size needs no more memory than the error that would replace it, so it is always sent. */
     private static final int UNCOUNTED_BYTES = 256;
 
-    /** A longer request is not kept for a repetition. */
-    private static final int KEPT_REQUEST_BYTES = 2 << 10;
+    /** A larger request is not retained, and so cannot be retried. */
+    private static final int MAX_RETAINED_BYTES = 2 << 10;
 
-    private static final Status NO_PLACE = Status.RESOURCE_EXHAUSTED.withDescription(
+    private static final Status TOO_MANY_CLIENTS = Status.RESOURCE_EXHAUSTED.withDescription(
             "the node has no room for the connections of more clients: share or close clients, or raise the node's limit"
                     + " of open files and its heap");
 
     private static final Status NO_MEMORY = Status.RESOURCE_EXHAUSTED.withDescription(
-            "too many bytes of answers wait for slow connections: send fewer requests at once, or raise the node's heap");
+            "too many bytes of replies are queued for slow connections: send fewer requests at once, or raise the node's heap");
 
     private final RequestDispatcher.Handler handler;
     private final Connection connection;
-    private final @Nullable AcceptedConnection visitor;
-    private final @Nullable Status refusalOfClients;
+    private final @Nullable AcceptedConnection caller;
+    private final @Nullable Status clientRefusal;
     private final int maxResponseBytes;
     private final RequestDispatcher.Outcome outcome;
     private final AtomicBoolean ended = new AtomicBoolean();
 
     // Written before the handler passes the request to another thread.
-    private byte @Nullable [] kept;
+    private byte @Nullable [] retained;
     private boolean reserved;
 
     private volatile boolean mayBePostponed;
 
-    /** @param refusalOfClients not null if so many requests were open that only the members' room was left */
+    /**
+     * @param clientRefusal the status for refusing a client if only the capacity reserved for members was left;
+     *     otherwise null
+     */
     IncomingRequest(
             RequestDispatcher.Handler handler,
             Connection connection,
-            @Nullable AcceptedConnection visitor,
-            @Nullable Status refusalOfClients,
+            @Nullable AcceptedConnection caller,
+            @Nullable Status clientRefusal,
             int maxResponseBytes,
             RequestDispatcher.Outcome outcome) {
         this.handler = handler;
         this.connection = connection;
-        this.visitor = visitor;
-        this.refusalOfClients = refusalOfClients;
+        this.caller = caller;
+        this.clientRefusal = clientRefusal;
         this.maxResponseBytes = maxResponseBytes;
         this.outcome = outcome;
     }
 
     void handle(byte[] request) {
-        kept = request.length <= KEPT_REQUEST_BYTES ? request : null;
+        retained = request.length <= MAX_RETAINED_BYTES ? request : null;
         try {
             handler.handle(request, connection, this);
         } catch (CodecException e) {
             refused(Status.INVALID_ARGUMENT.withDescription(e.getMessage()));
         } catch (RuntimeException e) {
             LOG.error("a request from {} failed", connection.remote(), e);
-            failed(Status.UNKNOWN.withDescription("the node failed on it: " + e));
+            failed(Status.UNKNOWN.withDescription("the node failed to process the request: " + e));
         }
     }
 
@@ -84,18 +87,18 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
     }
 
     private @Nullable Status refusal(boolean member, boolean essential) {
-        if (visitor == null) {
-            return NO_PLACE;
+        if (caller == null) {
+            return TOO_MANY_CLIENTS;
         }
         if (member) {
-            visitor.place().admitMember();
-        } else if (!visitor.place().admitClient(essential)) {
-            return NO_PLACE;
+            caller.place().admitMember();
+        } else if (!caller.place().admitClient(essential)) {
+            return TOO_MANY_CLIENTS;
         }
-        if (!essential && visitor.answers().isDropping()) {
+        if (!essential && caller.replies().isDropping()) {
             return NO_MEMORY;
         }
-        return reserved ? null : refusalOfClients;
+        return reserved ? null : clientRefusal;
     }
 
     @Override
@@ -105,41 +108,41 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
             sendUncounted(response);
         } else if (!maybeSend(response, account)) {
             account.dropped(response.size(), reserved);
-            // Not a refusal: the request has had its effect.
-            failed(Status.UNKNOWN.withDescription("the request was handled, but its answer of " + response.size()
+            // Not a refusal: the request has taken effect.
+            failed(Status.UNKNOWN.withDescription("the request was handled, but its reply of " + response.size()
                     + " bytes was dropped, because " + NO_MEMORY.getDescription()));
         }
     }
 
     @Override
-    public void doneOrRepeat(Payload response, Duration patience) {
+    public void doneOrRetry(Payload response, Duration timeout) {
         PendingReplies account = accountFor(response);
         if (account == null) {
             sendUncounted(response);
             return;
         }
         mayBePostponed = true;
-        if (kept != null && account.maybePostpone(this, response.size(), reserved, patience)) {
+        if (retained != null && account.maybePostpone(this, response.size(), reserved, timeout)) {
             if (ended.get()) {
                 account.ended(this);
             }
         } else if (!maybeSend(response, account)) {
-            giveUp();
+            refuse();
         }
     }
 
-    /** Where an answer is counted; null if it needs no memory worth counting. */
+    /** The account to charge for a reply, or null if the reply is not counted. */
     private @Nullable PendingReplies accountFor(Payload response) {
         boolean counted = response.size() > UNCOUNTED_BYTES && response.size() <= maxResponseBytes;
-        return counted && visitor != null ? visitor.answers() : null;
+        return counted && caller != null ? caller.replies() : null;
     }
 
     private void sendUncounted(Payload response) {
         if (response.size() > maxResponseBytes) {
             failed(Status.UNKNOWN.withDescription(
-                    "the answer of " + response.size() + " bytes is more than the limit of " + maxResponseBytes));
+                    "the reply of " + response.size() + " bytes is more than the limit of " + maxResponseBytes));
         } else {
-            end(Status.OK, response, false, CallPart.NOTHING);
+            end(Status.OK, response, false, CallPart.NO_RELEASE);
         }
     }
 
@@ -152,25 +155,25 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
     }
 
     @Override
-    public void repeat() {
-        if (kept != null && !ended.get()) {
-            handle(kept);
+    public void retry() {
+        if (retained != null && !ended.get()) {
+            handle(retained);
         }
     }
 
     @Override
-    public void giveUp() {
+    public void refuse() {
         refused(NO_MEMORY);
     }
 
     @Override
     public void refused(Status status) {
-        end(status, null, true, CallPart.NOTHING);
+        end(status, null, true, CallPart.NO_RELEASE);
     }
 
     @Override
     public void failed(Status status) {
-        end(status, null, false, CallPart.NOTHING);
+        end(status, null, false, CallPart.NO_RELEASE);
     }
 
     private void end(Status status, @Nullable Payload response, boolean refused, Runnable release) {
@@ -179,8 +182,8 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
             return;
         }
         outcome.ended(status, response, refused, release);
-        if (mayBePostponed && visitor != null) {
-            visitor.answers().ended(this);
+        if (mayBePostponed && caller != null) {
+            caller.replies().ended(this);
         }
     }
 }

@@ -27,52 +27,52 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Requests to one node in frames on one connection, many in each. Whoever opens it sends by gRPC until the node has said
- * that it takes them; a connection that broke, or was idle, is not used again.
+ * The client side of a frame connection that carries requests to one node, many per frame. The client keeps using gRPC
+ * until the node has acknowledged the stream. A stream that failed or became idle is never reused.
  */
 final class OutgoingCallStream extends ClientCall.Listener<byte[]> {
-    /** After a connection that the node did not take, how long until the next is tried. */
+    /** The delay before a new stream is tried, if the node did not accept this one. */
     private static final long RETRY_SECONDS = 10;
 
-    private static final Duration MOST_IDLE = Duration.ofMinutes(1);
+    private static final Duration MAX_IDLE = Duration.ofMinutes(1);
 
     /**
-     * A request, from its call to its answer. Either the request leaves, or its caller is told that it has not: whoever comes
-     * first decides.
+     * A request that waits for its reply. Sending it races with failing it: either it is sent, or the caller learns
+     * that it was not sent, never both.
      */
-    private static final class Exchange {
-        private enum Fate {
+    private static final class PendingCall {
+        private enum Delivery {
             SENT,
             WITHDRAWN
         }
 
         final CompletableFuture<byte[]> future = new CompletableFuture<>();
 
-        /** How many frames had come when the request was made. */
+        /** The number of frames received before the request was made. */
         final long framesBefore;
 
-        private final AtomicReference<@Nullable Fate> fate = new AtomicReference<>();
+        private final AtomicReference<@Nullable Delivery> delivery = new AtomicReference<>();
 
-        Exchange(long framesBefore) {
+        PendingCall(long framesBefore) {
             this.framesBefore = framesBefore;
         }
 
-        /** Called before the request is handed to the connection; false if it must not be. */
-        boolean leaves() {
-            return !future.isDone() && fate.compareAndSet(null, Fate.SENT);
+        /** Called before the request is written. Returns false if it must no longer be sent. */
+        boolean maybeMarkSent() {
+            return !future.isDone() && delivery.compareAndSet(null, Delivery.SENT);
         }
 
-        /** Called before the caller is told of a failure; tells whether the request may have arrived. */
+        /** Called before a failure is reported. Withdraws the request unless it has already been sent. */
         boolean mayHaveArrived() {
-            return !fate.compareAndSet(null, Fate.WITHDRAWN) && fate.get() == Fate.SENT;
+            return !delivery.compareAndSet(null, Delivery.WITHDRAWN) && delivery.get() == Delivery.SENT;
         }
     }
 
-    /** What may be done with the connection, in this order. New requests are sent in {@code OPEN} alone. */
+    /** The life cycle, in order. Only {@code OPEN} accepts new requests. */
     private enum State {
         OPENING,
         OPEN,
-        /** Requests that were sent may still be answered. */
+        /** Pending requests may still get their replies. */
         RETIRED,
         ENDED
     }
@@ -82,161 +82,161 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> {
     private final FramedClientCall call;
     private final int maxFrameBytes;
     private final CallBatcher requests;
-    private final Map<Long, Exchange> open = new ConcurrentHashMap<>();
+    private final Map<Long, PendingCall> pending = new ConcurrentHashMap<>();
     private final AtomicLong numbers = new AtomicLong();
     private volatile State state = State.OPENING;
 
-    /** How many frames have come. */
-    private volatile long frames;
+    /** Lets a timeout distinguish a slow request from a silent connection. */
+    private volatile long receivedFrames;
 
-    /** Whether another connection may take the place of this one. */
-    private volatile boolean over;
+    /** Whether a new stream may replace this one. */
+    private volatile boolean replaceable;
 
     private final Watchdog idle;
 
-    /** Opens the connection. */
+    /** Creates a stream, which connects in {@link #begin}. */
     OutgoingCallStream(NetworkThreads threads, Dialer dialer, String address, SocketAddress remote, int maxFrameBytes) {
         this.threads = threads;
         this.address = address;
-        this.maxFrameBytes = CallBatcher.mostFrameBytes(maxFrameBytes);
+        this.maxFrameBytes = CallBatcher.frameLimit(maxFrameBytes);
         call = dialer.newFramedCall(remote, address, FrameConnection.CALLS, this.maxFrameBytes, Runnable::run);
         requests = new CallBatcher(threads.control, call::isReady, this::send);
-        idle = new Watchdog(threads.timer, MOST_IDLE, this::retire);
+        idle = new Watchdog(threads.timer, MAX_IDLE, this::retire);
     }
 
-    /** Asks the node whether it takes requests here. */
+    /** Connects and sends this side's frame limit, which the node must acknowledge. */
     void begin() {
         call.start(this, new Metadata());
         call.request(1);
         call.sendMessage(Payload.of(CallPart.CODEC, List.of(CallPart.request(maxFrameBytes, new byte[0]))));
     }
 
-    /** Tells whether requests may be sent. */
+    /** Whether new requests are accepted. */
     boolean isOpen() {
         return state == State.OPEN;
     }
 
-    /** Tells whether another connection may take the place of this one. */
-    boolean isOver() {
-        return over;
+    /** Whether a new stream may replace this one. */
+    boolean isReplaceable() {
+        return replaceable;
     }
 
     /**
-     * Sends a request. Its future completes on one of the network's threads for calls, and may be cancelled.
+     * Sends a request. Its future completes on a pool of {@link NetworkThreads}, and may be cancelled.
      *
-     * @return null if requests must not be sent here any more
+     * @return null if this stream no longer accepts requests
      */
     @Nullable
     CompletableFuture<byte[]> call(byte[] request, Duration timeout) {
-        Exchange exchange = new Exchange(frames);
+        PendingCall pendingCall = new PendingCall(receivedFrames);
         long number = numbers.incrementAndGet();
-        // Before the state is read: whoever changes the state looks for open requests afterwards.
-        open.put(number, exchange);
+        // Register before reading the state: a thread that changes the state checks for pending requests afterwards.
+        pending.put(number, pendingCall);
         if (state != State.OPEN) {
-            open.remove(number);
+            pending.remove(number);
             endIfUnused();
             return null;
         }
-        ScheduledFuture<?> timer = threads.atDeadline(timeout.toNanos(), () -> expire(exchange));
-        var unused = exchange.future.whenComplete((answer, trouble) -> {
+        ScheduledFuture<?> timer = threads.atDeadline(timeout.toNanos(), () -> expire(pendingCall));
+        var unused = pendingCall.future.whenComplete((reply, error) -> {
             timer.cancel(false);
-            open.remove(number);
+            pending.remove(number);
             endIfUnused();
         });
         idle.progressed();
-        requests.send(CallPart.request(number, request), open.size() == 1);
-        return exchange.future;
+        requests.send(CallPart.request(number, request), pending.size() == 1);
+        return pendingCall.future;
     }
 
     private void send(List<CallPart> frame) {
-        List<CallPart> leaving = new ArrayList<>();
+        List<CallPart> parts = new ArrayList<>();
         for (CallPart part : frame) {
-            Exchange exchange = open.get(part.number());
-            if (exchange != null && exchange.leaves()) {
-                leaving.add(part);
+            PendingCall pendingCall = pending.get(part.number());
+            if (pendingCall != null && pendingCall.maybeMarkSent()) {
+                parts.add(part);
             }
         }
-        if (!leaving.isEmpty()) {
-            call.sendMessage(Payload.of(CallPart.CODEC, leaving));
+        if (!parts.isEmpty()) {
+            call.sendMessage(Payload.of(CallPart.CODEC, parts));
         }
     }
 
-    private void expire(Exchange exchange) {
-        if (fail(exchange, Status.DEADLINE_EXCEEDED) && frames == exchange.framesBefore) {
-            // Perhaps nobody is at the other end any more.
+    private void expire(PendingCall pendingCall) {
+        if (fail(pendingCall, Status.DEADLINE_EXCEEDED) && receivedFrames == pendingCall.framesBefore) {
+            // Nothing has arrived since the request was made, so the connection may be dead.
             retire();
         }
     }
 
-    /** Sends no more requests, and ends the connection once all are answered. */
+    /** Stops accepting requests, and closes the connection when none is pending. */
     private void retire() {
-        become(State.RETIRED);
-        over = true;
+        advanceTo(State.RETIRED);
+        replaceable = true;
         endIfUnused();
     }
 
-    /** Goes on to a later state, never back. */
-    private synchronized void become(State next) {
+    /** Moves to a later state, never to an earlier one. */
+    private synchronized void advanceTo(State next) {
         state = next.compareTo(state) > 0 ? next : state;
     }
 
     private void endIfUnused() {
-        if (state == State.RETIRED && open.isEmpty()) {
+        if (state == State.RETIRED && pending.isEmpty()) {
             end();
         }
     }
 
-    /** Breaks off what is under way. */
+    /** Closes the connection, which fails the pending requests. */
     void end() {
         idle.stop();
         call.cancel(null, null);
     }
 
-    /** Tells the caller of a failure; false if the request had ended before. */
-    private boolean fail(Exchange exchange, Status status) {
-        return exchange.future.completeExceptionally(
-                Statuses.toException(status, false, exchange.mayHaveArrived(), address));
+    /** Fails a request. Returns false if it was already complete. */
+    private boolean fail(PendingCall pendingCall, Status status) {
+        return pendingCall.future.completeExceptionally(
+                Statuses.toException(status, false, pendingCall.mayHaveArrived(), address));
     }
 
     @Override
-    @SuppressWarnings("NonAtomicVolatileUpdate") // Frames come one after the other.
+    @SuppressWarnings("NonAtomicVolatileUpdate") // Frames are delivered sequentially.
     public void onMessage(byte[] frame) {
-        frames++;
+        receivedFrames++;
         call.request(1);
         if (state == State.OPENING) {
-            become(State.OPEN);
+            advanceTo(State.OPEN);
             return;
         }
-        List<CallPart> answers;
+        List<CallPart> replies;
         try {
-            answers = CallPart.CODEC.decode(frame);
+            replies = CallPart.CODEC.decode(frame);
         } catch (CodecException e) {
-            onClose(Status.DATA_LOSS.withDescription("the answer is damaged: " + e.getMessage()), new Metadata());
+            onClose(Status.DATA_LOSS.withDescription("the reply is malformed: " + e.getMessage()), new Metadata());
             end();
             return;
         }
-        // Taken out at once: the end of the connection, which may follow, fails all that are open.
-        List<Runnable> endings = new ArrayList<>();
-        for (CallPart answer : answers) {
-            Exchange exchange = open.remove(answer.number());
-            if (exchange != null) {
-                endings.add(() -> take(answer, exchange));
+        // Remove them now: the connection may close next, which fails every request that is still pending.
+        List<Runnable> completions = new ArrayList<>();
+        for (CallPart reply : replies) {
+            PendingCall pendingCall = pending.remove(reply.number());
+            if (pendingCall != null) {
+                completions.add(() -> complete(reply, pendingCall));
             }
         }
-        threads.answers.execute(() -> endings.forEach(Runnable::run));
+        threads.replies.execute(() -> completions.forEach(Runnable::run));
     }
 
-    private void take(CallPart answer, Exchange exchange) {
-        Status status = answer.status();
+    private void complete(CallPart reply, PendingCall pendingCall) {
+        Status status = reply.status();
         if (status.isOk()) {
-            exchange.future.complete(answer.payload());
+            pendingCall.future.complete(reply.payload());
         } else {
-            CallException failure = Statuses.toException(status, answer.refused(), true, address);
+            CallException failure = Statuses.toException(status, reply.refused(), true, address);
             if (failure.isOtherCluster()) {
-                // The name may lead elsewhere by now.
+                // The host name may resolve to another address by now.
                 retire();
             }
-            exchange.future.completeExceptionally(failure);
+            pendingCall.future.completeExceptionally(failure);
         }
     }
 
@@ -248,14 +248,14 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> {
     @Override
     public void onClose(Status status, Metadata trailers) {
         if (state == State.OPENING) {
-            var unused = threads.timer.schedule(() -> over = true, RETRY_SECONDS, TimeUnit.SECONDS);
+            var unused = threads.timer.schedule(() -> replaceable = true, RETRY_SECONDS, TimeUnit.SECONDS);
         } else {
-            over = true;
+            replaceable = true;
         }
-        become(State.ENDED);
+        advanceTo(State.ENDED);
         idle.stop();
-        // Whatever ended the connection says nothing of the requests that were sent before.
+        // The connection's status says nothing about the outcome of the requests already sent.
         Status reason = Status.UNAVAILABLE.withDescription(Statuses.text(status));
-        threads.control.execute(() -> open.values().forEach(exchange -> fail(exchange, reason)));
+        threads.control.execute(() -> pending.values().forEach(pendingCall -> fail(pendingCall, reason)));
     }
 }

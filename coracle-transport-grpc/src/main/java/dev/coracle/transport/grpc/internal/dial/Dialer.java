@@ -35,18 +35,17 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connections to other nodes, one an address, and the threads that serve them.
+ * Opens outgoing connections, and caches one gRPC channel per address. Thread-safe.
  *
- * <p>gRPC waits longer and longer, up to two minutes, before it dials an address again that did not answer. Here the
- * users of a connection decide: one that failed is given back, and the next who asks gets a fresh one, which dials at
- * once.
+ * <p>gRPC backs off for up to two minutes before it redials a failed address. To control retries themselves, users
+ * {@linkplain #discard discard} a failed channel; the next user gets a new one, which dials immediately.
  */
 public final class Dialer {
     /**
-     * Begins calls in nobody's name. Nodes work on the threads that bring them messages, and a call that is begun there
-     * would be cancelled with the one that is being answered.
+     * Starts calls in gRPC's root context. A node also works on the threads that deliver its messages, and a call
+     * started there would otherwise be cancelled together with the incoming call.
      */
-    private static final ClientInterceptor OUT_OF_CONTEXT = new ClientInterceptor() {
+    private static final ClientInterceptor ROOT_CONTEXT = new ClientInterceptor() {
         @Override
         public <Q, R> ClientCall<Q, R> interceptCall(
                 MethodDescriptor<Q, R> method, CallOptions options, Channel channel) {
@@ -61,12 +60,12 @@ public final class Dialer {
 
     private static final int CONNECT_TIMEOUT_MILLIS = 2_000;
 
-    /** gRPC takes no less. Only calls without a deadline of their own, snapshots, depend on it. */
+    /** The minimum that gRPC allows. Only calls without a deadline, such as snapshots, rely on it. */
     public static final long KEEP_ALIVE_SECONDS = 10;
 
     /**
-     * gRPC's default. On a slow line the answer to a ping waits behind what is on its way already, a part of a snapshot
-     * for example: a short time would break the connection that works.
+     * gRPC's default. On a slow link a ping's acknowledgement queues behind other data, such as a snapshot chunk, so a
+     * shorter timeout would close working connections.
      */
     public static final long KEEP_ALIVE_TIMEOUT_SECONDS = 20;
 
@@ -78,10 +77,10 @@ public final class Dialer {
     private final int maxConnections;
     private final Map<String, ManagedChannel> byAddress = new LinkedHashMap<>(16, 0.75f, true);
 
-    /** Given back, with calls that have not ended yet; and those that somebody opened for himself. */
-    private final List<ManagedChannel> others = new ArrayList<>();
+    /** Discarded channels that still have calls, and dedicated channels. */
+    private final List<ManagedChannel> uncached = new ArrayList<>();
 
-    /** Where members were found whose names lead elsewhere, by their addresses. */
+    /** The actual IP addresses of members whose host names resolve elsewhere, by configured address. */
     private final Map<String, String> redirected = new HashMap<>();
 
     private boolean closed;
@@ -96,14 +95,14 @@ public final class Dialer {
     }
 
     /**
-     * The connection to an address.
+     * Returns the shared channel to an address.
      *
-     * @throws IllegalArgumentException if it is no address
+     * @throws IllegalArgumentException if the address is not {@code host:port}
      */
     public synchronized ManagedChannel channel(String address) {
-        ManagedChannel known = byAddress.get(address);
-        if (known != null) {
-            return known;
+        ManagedChannel cached = byAddress.get(address);
+        if (cached != null) {
+            return cached;
         }
         ManagedChannel fresh = build(address);
         byAddress.put(address, fresh);
@@ -115,14 +114,14 @@ public final class Dialer {
         return fresh;
     }
 
-    /** Gives back a connection that failed. Calls on it may end. */
+    /** Removes a failed channel from the cache. Its running calls may finish. */
     public synchronized void discard(String address, ManagedChannel channel) {
         if (byAddress.remove(address, channel)) {
             retire(channel);
         }
     }
 
-    /** Makes calls to an address go to {@code actual}; with null, to wherever its name leads. */
+    /** Routes calls for an address to {@code actual}; null restores normal name resolution. */
     public synchronized void redirect(String address, @Nullable InetAddress actual) {
         if (actual == null) {
             redirected.remove(address);
@@ -135,16 +134,16 @@ public final class Dialer {
         }
     }
 
-    /** A connection for the caller alone, who shuts it down. */
+    /** Opens a dedicated channel, which the caller must shut down. */
     public synchronized ManagedChannel openChannel(String address) {
         ManagedChannel channel = build(address);
-        others.removeIf(ManagedChannel::isTerminated);
-        others.add(channel);
+        uncached.removeIf(ManagedChannel::isTerminated);
+        uncached.add(channel);
         return channel;
     }
 
-    /** Tells whether connections without gRPC can be opened: under TLS its certificates must be readable. */
-    public boolean opensFrames() {
+    /** Whether frame connections can be opened. Under TLS this needs credentials with readable certificates. */
+    public boolean supportsFrames() {
         return tls != null || credentials instanceof InsecureChannelCredentials;
     }
 
@@ -162,9 +161,9 @@ public final class Dialer {
     }
 
     /**
-     * Opens a connection without gRPC. What becomes of it, the connection tells its receiver.
+     * Connects a frame connection, which reports a failure to its receiver.
      *
-     * @param named the address under which the other end is known, for which it must have a certificate
+     * @param named the configured address, which the peer's certificate must match
      */
     public void connect(SocketAddress address, HostPort named, FrameConnection connection) {
         new Bootstrap()
@@ -189,8 +188,8 @@ public final class Dialer {
     }
 
     private void retire(ManagedChannel channel) {
-        others.removeIf(ManagedChannel::isTerminated);
-        others.add(channel);
+        uncached.removeIf(ManagedChannel::isTerminated);
+        uncached.add(channel);
         channel.shutdown();
     }
 
@@ -199,31 +198,31 @@ public final class Dialer {
         ManagedChannel channel = NettyChannelBuilder.forTarget(uri, credentials)
                 .channelType(NioSocketChannel.class)
                 .eventLoopGroup(eventLoops)
-                .intercept(OUT_OF_CONTEXT)
+                .intercept(ROOT_CONTEXT)
                 .executor(control)
                 .offloadExecutor(control)
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
                 .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .maxInboundMessageSize(maxFrameBytes)
-                // Peers are reached directly; the proxies of the machine are for the world outside.
+                // Peers are dialled directly; the machine's proxy settings are meant for external traffic.
                 .proxyDetector(target -> null)
                 .disableServiceConfigLookUp()
                 .disableRetry()
                 .build();
         if (closed) {
-            // Calls on it fail at once, as they do on all others.
+            // After closing, calls on a new channel must fail immediately too.
             channel.shutdownNow();
         }
         return channel;
     }
 
-    /** Breaks off every call and waits for the connections to end. New ones fail from now on. */
+    /** Cancels all gRPC calls and waits for the channels to terminate. Later calls fail. */
     public void close(long timeoutMillis) {
         List<ManagedChannel> all;
         synchronized (this) {
             closed = true;
-            all = new ArrayList<>(others);
+            all = new ArrayList<>(uncached);
             all.addAll(byAddress.values());
         }
         all.forEach(ManagedChannel::shutdownNow);

@@ -15,13 +15,13 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the IP addresses of a host for each attempt to connect. The JVM may answer from its cache.
+ * Resolves a host name for each connection attempt. The JVM may use its cache.
  *
- * <p>gRPC's own resolver does that too. But what it cannot resolve gRPC writes to the application's log with a stack trace
- * at each attempt. This one hands the unresolved address on, so that connecting fails as to any host that is not there.
+ * <p>gRPC's own resolver logs a stack trace at every attempt for a name that it cannot resolve. This one passes on the
+ * unresolved address instead, so that the attempt fails as it does for any unreachable host.
  */
 final class HostResolver extends NameResolver {
-    /** Tells gRPC which targets are for this resolver. */
+    /** The URI scheme that selects this resolver. */
     private static final String SCHEME = "coracle";
 
     private final HostPort address;
@@ -71,16 +71,16 @@ final class HostResolver extends NameResolver {
         }
     }
 
-    @SuppressWarnings("deprecation") // What gRPC has instead is missing in versions that applications still bring.
+    @SuppressWarnings("deprecation") // The replacement is missing in gRPC versions that applications still use.
     private void resolved(List<InetAddress> ips) {
         List<EquivalentAddressGroup> found = ips.isEmpty()
                 ? List.of(new EquivalentAddressGroup(InetSocketAddress.createUnresolved(location, address.port())))
                 : ips.stream()
                         .map(ip -> new EquivalentAddressGroup(new InetSocketAddress(ip, address.port())))
                         .toList();
-        Listener2 hearer = listener;
-        if (hearer != null) {
-            hearer.onResult(ResolutionResult.newBuilder().setAddresses(found).build());
+        Listener2 current = listener;
+        if (current != null) {
+            current.onResult(ResolutionResult.newBuilder().setAddresses(found).build());
         }
     }
 
@@ -91,7 +91,7 @@ final class HostResolver extends NameResolver {
     }
 
     private static final class Provider extends NameResolverProvider {
-        /** Below that of gRPC's own: targets without a scheme stay as they are. */
+        /** Lower than that of gRPC's resolver, which remains the default for targets without a scheme. */
         private static final int PRIORITY = 1;
 
         @Override

@@ -24,58 +24,59 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A connection between two of our own nodes that carries one call without gRPC. The opener says which by {@link #PREFACE},
- * {@link #CALLS} or {@link #SNAPSHOT}, then both sides send frames: a byte that tells the kind, four with the length, and so many bytes.
+ * A connection between two Coracle nodes that carries one call without gRPC. The client selects the service with a
+ * preface: {@link #PREFACE}, {@link #CALLS} or {@link #SNAPSHOT}. Then both sides send frames, each with one byte for
+ * the kind, four bytes for the length, and the body.
  *
- * <p>A frame is written to the socket by the thread that sends it, so that no other one has to be woken. What the socket
- * does not take at once is left to the network's thread, and so is all that follows until that has gone. Under TLS that
- * thread writes everything.
+ * <p>The sending thread writes to the socket itself, which saves waking another thread. After a partial write, the
+ * event loop writes the remainder and all later frames until its queue is empty. Under TLS the event loop writes
+ * everything.
  */
 public final class FrameConnection extends ChannelInboundHandlerAdapter {
     private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
 
-    /** What the opener of a stream of messages says first: a name, and a number for what follows. */
+    /** The preface of a message stream: the protocol's name and the number of the service. */
     public static final byte[] PREFACE = "Coracle\1".getBytes(StandardCharsets.US_ASCII);
 
-    /** The same for requests. */
+    /** The preface of a stream of requests. */
     public static final byte[] CALLS = "Coracle\2".getBytes(StandardCharsets.US_ASCII);
 
-    /** The same for a snapshot. */
+    /** The preface of a snapshot transfer. */
     public static final byte[] SNAPSHOT = "Coracle\3".getBytes(StandardCharsets.US_ASCII);
 
-    /** A message of the call. */
+    /** The kind of frame that carries a message of the call. */
     static final byte MESSAGE = 0;
 
-    /** The sender's last word. The opener's is empty; the other one's tells how the call ended. */
+    /** The kind of each side's last frame. The client's is empty; the server's carries the call's status. */
     static final byte END = 1;
 
-    /** The IP address on which the opener listens, in 4 or 16 bytes. Older versions skip it. */
+    /** The kind of frame that carries the client's listening IP address, in 4 or 16 bytes. Older versions skip it. */
     static final byte LOCATION = 2;
 
-    private static final int HEAD_BYTES = 5;
+    private static final int HEADER_BYTES = 5;
 
-    /** The largest buffer that is kept between frames. */
-    private static final int KEPT_BYTES = 64 << 10;
+    /** The largest send buffer that is reused between frames. */
+    private static final int MAX_REUSED_BYTES = 64 << 10;
 
-    /** How much room is made for the first long frame before more of it has come. */
-    private static final int TRUSTED_BYTES = 64 << 10;
+    /** The most memory allocated for the first large frame before its body has actually arrived. */
+    private static final int INITIAL_ALLOCATION_BYTES = 64 << 10;
 
-    /** How long the other side may take to close a connection that was ended here. */
-    private static final int PATIENCE_SECONDS = 10;
+    /** How long the peer has to close the connection after {@link #finish}. */
+    private static final int LINGER_SECONDS = 10;
 
-    /** How much may wait for the socket before messages wait in their own queue, where they are bounded. */
+    /** With this many bytes queued the connection is not ready, so messages stay in their own bounded queue. */
     private static final int READY_BYTES = 256 << 10;
 
-    /** Hears what happens, on one thread at a time. */
+    /** Receives the connection's events, on one thread at a time. */
     interface Receiver {
-        /** A frame, in order; messages only as far as they were asked for. */
+        /** Delivers the next frame. Messages are delivered only as they are requested. */
         void onFrame(byte kind, byte[] bytes);
 
-        /** The socket takes more again. */
+        /** The connection is writable again. */
         void onReady();
 
-        /** Nothing comes any more; the receiver closes the connection if it still stands. */
-        void onClosed(String trouble);
+        /** No more frames will arrive. The receiver must close the connection if it is still open. */
+        void onClosed(String closeReason);
     }
 
     private record Frame(byte kind, byte[] bytes) {}
@@ -84,85 +85,85 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
     private final int maxFrameBytes;
     private final AtomicInteger requested = new AtomicInteger();
 
-    /** Bytes that the network's thread has yet to write. */
-    private final AtomicLong waitingBytes = new AtomicLong();
+    /** The bytes that the event loop has yet to write. */
+    private final AtomicLong queuedBytes = new AtomicLong();
 
     // Guarded by this.
     private byte[] buffer = {};
 
-    /** What is sent before the connection stands; null once it does. */
-    private @Nullable ByteBuf early;
+    /** The bytes sent before the socket is connected; null afterwards. */
+    private @Nullable ByteBuf beforeConnect;
 
     private @Nullable SharedSocket socket;
 
-    /** Whether the network's thread alone writes, as it encrypts. */
+    /** Whether TLS is used, so that only the event loop may write. */
     private boolean encrypted;
 
-    /** Whether nothing more is sent. Written under the lock. */
+    /** Whether sending has ended. Written under the lock. */
     private volatile boolean closed;
 
-    // The network's thread's.
-    private final byte[] head = new byte[HEAD_BYTES];
-    private int headBytes;
+    // Used by the event loop only.
+    private final byte[] header = new byte[HEADER_BYTES];
+    private int headerBytes;
     private byte[] body = {};
     private int bodyBytes;
 
-    /** The longest frame that has come, and so what the next one may be taken to be. */
-    private int trustedBytes = TRUSTED_BYTES;
+    /** The most memory allocated in advance for a body. Grows to the largest frame received. */
+    private int allocationLimit = INITIAL_ALLOCATION_BYTES;
 
-    private final ArrayDeque<Frame> arrived = new ArrayDeque<>();
+    private final ArrayDeque<Frame> undelivered = new ArrayDeque<>();
     private boolean delivering;
 
-    /** Whether the other side's last word has come. What follows that is not looked at. */
-    private boolean ended;
+    /** Whether the peer's {@link #END} frame has arrived. Later bytes are ignored. */
+    private boolean endReceived;
 
-    /** Why the connection is gone; null as long as it is not. */
-    private @Nullable String trouble;
+    /** Why the connection ended; null while it is open. */
+    private @Nullable String closeReason;
 
-    private boolean told;
+    private boolean closeReported;
 
-    private FrameConnection(Receiver receiver, int maxFrameBytes, @Nullable ByteBuf early) {
+    private FrameConnection(Receiver receiver, int maxFrameBytes, @Nullable ByteBuf beforeConnect) {
         this.receiver = receiver;
         this.maxFrameBytes = maxFrameBytes;
-        this.early = early;
+        this.beforeConnect = beforeConnect;
     }
 
-    /** A connection that is about to be opened. */
+    /** Creates the client side, not yet connected. */
     static FrameConnection opening(Receiver receiver, byte[] preface, int maxFrameBytes) {
         return new FrameConnection(receiver, maxFrameBytes, Unpooled.buffer().writeBytes(preface));
     }
 
-    /** A connection that another node has opened, behind its preface. */
+    /** Creates the server side, after the preface has been read. */
     static FrameConnection accepted(Receiver receiver, int maxFrameBytes) {
         return new FrameConnection(receiver, maxFrameBytes, null);
     }
 
-    /** Asks for one more message. Any thread may call. */
+    /** Requests one more message. Thread-safe. */
     void request() {
         requested.incrementAndGet();
-        SharedSocket known = socket();
-        if (known != null && known.eventLoop().inEventLoop()) {
+        SharedSocket channel = socket();
+        if (channel != null && channel.eventLoop().inEventLoop()) {
             deliver();
-        } else if (known != null) {
-            later(known, this::deliver);
+        } else if (channel != null) {
+            onEventLoop(channel, this::deliver);
         }
     }
 
-    /** Runs a task on the network's thread, unless that has ended, and with it the connection. */
-    private static void later(SharedSocket known, Runnable task) {
+    /** Runs a task on the event loop. If the loop has terminated, so has the connection, and the task is dropped. */
+    private static void onEventLoop(SharedSocket channel, Runnable task) {
         try {
-            known.eventLoop().execute(task);
+            channel.eventLoop().execute(task);
         } catch (RejectedExecutionException e) {
-            LOG.debug("a connection with frames has ended before: {}", e.toString());
+            LOG.debug("a frame connection has already ended: {}", e.toString());
         }
     }
 
-    /** Tells whether more should be sent now. */
+    /** Whether the connection is open and its write queue is short enough for more frames. */
     boolean isReady() {
-        return !closed && waitingBytes.get() < READY_BYTES;
+        return !closed && queuedBytes.get() < READY_BYTES;
     }
 
-    /** Sends a frame. Any thread may call; a connection that is closed takes it and does nothing. */
+    /** Sends a frame, or discards it if the connection is closed. Thread-safe. */
     void send(byte kind, Payload payload) {
         boolean pending;
         synchronized (this) {
@@ -175,66 +176,66 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
 
     private ByteBuffer encode(byte kind, Payload payload) {
         int length = payload.size();
-        if (HEAD_BYTES + length > buffer.length && HEAD_BYTES + length <= KEPT_BYTES) {
-            buffer = new byte[Math.min(KEPT_BYTES, 2 * (HEAD_BYTES + length))];
+        if (HEADER_BYTES + length > buffer.length && HEADER_BYTES + length <= MAX_REUSED_BYTES) {
+            buffer = new byte[Math.min(MAX_REUSED_BYTES, 2 * (HEADER_BYTES + length))];
         }
-        byte[] bytes = HEAD_BYTES + length <= buffer.length ? buffer : new byte[HEAD_BYTES + length];
-        ByteBuffer frame = ByteBuffer.wrap(bytes, 0, HEAD_BYTES + length);
+        byte[] bytes = HEADER_BYTES + length <= buffer.length ? buffer : new byte[HEADER_BYTES + length];
+        ByteBuffer frame = ByteBuffer.wrap(bytes, 0, HEADER_BYTES + length);
         frame.put(kind).putInt(length).position(0);
         try {
-            CodedOutputStream out = CodedOutputStream.newInstance(bytes, HEAD_BYTES, length);
+            CodedOutputStream out = CodedOutputStream.newInstance(bytes, HEADER_BYTES, length);
             payload.writeTo(out);
             out.checkNoSpaceLeft();
         } catch (IOException e) {
-            throw new UncheckedIOException("a payload is not as long as it says", e);
+            throw new UncheckedIOException("a payload differs from its declared size", e);
         }
         return frame;
     }
 
     /**
-     * Ends the connection when all that was sent has gone. The other side closes it: a socket that is closed with bytes in it
-     * that nobody has read takes back what it has sent. Any thread may call.
+     * Shuts down the output after all frames have been written, and lets the peer close the connection. Closing a
+     * socket with unread input would reset it, and could lose data already sent. Thread-safe.
      */
     synchronized void finish() {
-        SharedSocket known = socket;
-        if (known != null && !closed) {
+        SharedSocket channel = socket;
+        if (channel != null && !closed) {
             closed = true;
-            later(
-                    known,
-                    () -> known.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(done -> {
+            onEventLoop(
+                    channel,
+                    () -> channel.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(done -> {
                         discard();
-                        var unused = known.shutdownOutput();
+                        var unused = channel.shutdownOutput();
                     }));
-            var unused = known.eventLoop().schedule(this::closeSocket, PATIENCE_SECONDS, TimeUnit.SECONDS);
+            var unused = channel.eventLoop().schedule(this::closeSocket, LINGER_SECONDS, TimeUnit.SECONDS);
         }
     }
 
-    /** Reads on, so that the other side's end is seen, and hands on nothing any more. */
+    /** Stops delivering frames, but keeps reading to notice when the peer closes. */
     private void discard() {
-        if (trouble == null) {
-            trouble = "the call has ended";
+        if (closeReason == null) {
+            closeReason = "the call has ended";
         }
-        arrived.clear();
+        undelivered.clear();
         deliver();
     }
 
     /**
-     * Closes the connection. The receiver hears of it later, on the network's thread: whoever calls may hold locks that the
-     * receiver wants. Any thread may call.
+     * Closes the connection. The receiver is notified later, on the event loop, because the caller may hold locks that
+     * the receiver needs. Thread-safe.
      */
     synchronized void close() {
         closed = true;
         if (socket != null) {
-            later(socket, this::closeSocket);
+            onEventLoop(socket, this::closeSocket);
         }
     }
 
-    /** Closes the socket, and drops what nobody has asked for. */
+    /** Closes the socket and drops the undelivered frames. */
     private void closeSocket() {
-        arrived.clear();
-        SharedSocket known = socket();
-        if (known != null) {
-            var unused = known.close();
+        undelivered.clear();
+        SharedSocket channel = socket();
+        if (channel != null) {
+            var unused = channel.close();
         }
         deliver();
     }
@@ -243,51 +244,52 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
         return socket;
     }
 
-    /** Returns true if a rest is left to the network's thread, which then releases the payload. */
+    /** Returns true if a remainder was queued for the event loop, which then releases the payload. */
     private boolean write(ByteBuffer bytes, Payload payload) {
-        SharedSocket known = socket;
-        if (known == null) {
-            Objects.requireNonNull(early, "a connection that was accepted has its socket")
+        SharedSocket channel = socket;
+        if (channel == null) {
+            Objects.requireNonNull(beforeConnect, "an accepted connection must have a socket")
                     .writeBytes(bytes);
             return false;
         }
         try {
-            if (waitingBytes.get() == 0 && !encrypted) {
-                known.write(bytes);
+            if (queuedBytes.get() == 0 && !encrypted) {
+                channel.write(bytes);
             }
             if (!bytes.hasRemaining()) {
                 return false;
             }
-            // Only the kept buffer is used again.
-            ByteBuf rest = bytes.capacity() > KEPT_BYTES ? Unpooled.wrappedBuffer(bytes) : Unpooled.copiedBuffer(bytes);
-            waitingBytes.addAndGet(rest.readableBytes());
-            // Also on the network's thread itself, whose own writes would overtake those that others have left to it.
-            later(known, () -> writeRest(known, rest, payload));
+            // Only the reused buffer needs a copy.
+            ByteBuf rest =
+                    bytes.capacity() > MAX_REUSED_BYTES ? Unpooled.wrappedBuffer(bytes) : Unpooled.copiedBuffer(bytes);
+            queuedBytes.addAndGet(rest.readableBytes());
+            // Queue it even on the event loop, where a direct write would overtake those queued by other threads.
+            onEventLoop(channel, () -> writeRest(channel, rest, payload));
             return true;
         } catch (IOException | OutOfMemoryError e) {
             close();
-            LOG.debug("closed the connection to {}: a write failed: {}", known.remoteAddress(), e.toString());
+            LOG.debug("closed the connection to {}: a write failed: {}", channel.remoteAddress(), e.toString());
             return false;
         }
     }
 
-    private void writeRest(SharedSocket known, ByteBuf rest, Payload payload) {
+    private void writeRest(SharedSocket channel, ByteBuf rest, Payload payload) {
         int length = rest.readableBytes();
-        known.writeAndFlush(rest).addListener(done -> {
+        channel.writeAndFlush(rest).addListener(done -> {
             if (done.isSuccess()) {
                 written(length);
             } else {
                 // Netty keeps the socket open if it only lacks direct memory. It must be closed before the next queued
                 // write, whose bytes the receiver would take for the rest of this frame.
                 close();
-                var unused = known.close();
+                var unused = channel.close();
             }
             payload.release();
         });
     }
 
     private void written(int length) {
-        long left = waitingBytes.addAndGet(-length);
+        long left = queuedBytes.addAndGet(-length);
         if (left < READY_BYTES && left + length >= READY_BYTES) {
             receiver.onReady();
         }
@@ -308,10 +310,10 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
     private synchronized void connected(SharedSocket newSocket) {
         socket = newSocket;
         encrypted = newSocket.pipeline().get(SslHandler.class) != null;
-        ByteBuf first = early;
-        early = null;
+        ByteBuf first = beforeConnect;
+        beforeConnect = null;
         if (closed) {
-            later(newSocket, this::closeSocket);
+            onEventLoop(newSocket, this::closeSocket);
         } else if (first != null) {
             write(first.nioBuffer(), Payload.EMPTY);
         }
@@ -321,7 +323,7 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
     public void channelRead(ChannelHandlerContext context, Object message) {
         ByteBuf in = (ByteBuf) message;
         try {
-            while (in.isReadable() && !ended && trouble == null) {
+            while (in.isReadable() && !endReceived && closeReason == null) {
                 read(in);
             }
         } finally {
@@ -330,21 +332,21 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
         deliver();
     }
 
-    /** Takes what belongs to one frame, or less if no more has come. */
+    /** Consumes the available bytes, up to the end of the current frame. */
     private void read(ByteBuf in) {
-        if (headBytes < HEAD_BYTES) {
-            int count = Math.min(HEAD_BYTES - headBytes, in.readableBytes());
-            in.readBytes(head, headBytes, count);
-            headBytes += count;
-            if (headBytes < HEAD_BYTES) {
+        if (headerBytes < HEADER_BYTES) {
+            int count = Math.min(HEADER_BYTES - headerBytes, in.readableBytes());
+            in.readBytes(header, headerBytes, count);
+            headerBytes += count;
+            if (headerBytes < HEADER_BYTES) {
                 return;
             }
-            body = new byte[Math.min(Math.max(0, length()), trustedBytes)];
+            body = new byte[Math.min(Math.max(0, length()), allocationLimit)];
             bodyBytes = 0;
         }
         int length = length();
         if (length < 0 || length > maxFrameBytes) {
-            trouble = "a frame of " + Integer.toUnsignedString(length) + " bytes is more than the limit of "
+            closeReason = "a frame of " + Integer.toUnsignedString(length) + " bytes is more than the limit of "
                     + maxFrameBytes;
             return;
         }
@@ -355,44 +357,44 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
         in.readBytes(body, bodyBytes, count);
         bodyBytes += count;
         if (bodyBytes == length) {
-            trustedBytes = Math.max(trustedBytes, length);
-            arrived.add(new Frame(head[0], body));
-            ended = head[0] == END;
-            headBytes = 0;
+            allocationLimit = Math.max(allocationLimit, length);
+            undelivered.add(new Frame(header[0], body));
+            endReceived = header[0] == END;
+            headerBytes = 0;
             body = new byte[0];
         }
     }
 
     private int length() {
-        return ByteBuffer.wrap(head, 1, HEAD_BYTES - 1).getInt();
+        return ByteBuffer.wrap(header, 1, HEADER_BYTES - 1).getInt();
     }
 
-    /** Hands on what was asked for, and has the socket wait as long as more than that is here. */
+    /** Delivers the requested frames, and pauses reading while others remain undelivered. */
     private void deliver() {
         if (delivering) {
-            // What is being handed on asks for more: it follows.
+            // A reentrant call from the receiver: the running loop delivers the next frame.
             return;
         }
         delivering = true;
         try {
-            for (Frame next = arrived.peek(); next != null && mayHandOn(next); next = arrived.peek()) {
-                arrived.remove();
+            for (Frame next = undelivered.peek(); next != null && maybeConsumeDemand(next); next = undelivered.peek()) {
+                undelivered.remove();
                 receiver.onFrame(next.kind, next.bytes);
             }
         } finally {
             delivering = false;
         }
-        SharedSocket known = socket();
-        if (known != null) {
-            known.config().setAutoRead(arrived.isEmpty());
+        SharedSocket channel = socket();
+        if (channel != null) {
+            channel.config().setAutoRead(undelivered.isEmpty());
         }
-        if (trouble != null && arrived.isEmpty() && !told) {
-            told = true;
-            receiver.onClosed(trouble);
+        if (closeReason != null && undelivered.isEmpty() && !closeReported) {
+            closeReported = true;
+            receiver.onClosed(closeReason);
         }
     }
 
-    private boolean mayHandOn(Frame frame) {
+    private boolean maybeConsumeDemand(Frame frame) {
         if (frame.kind != MESSAGE) {
             return true;
         }
@@ -405,8 +407,8 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelInactive(ChannelHandlerContext context) {
-        if (trouble == null) {
-            trouble = "the connection was closed";
+        if (closeReason == null) {
+            closeReason = "the connection was closed";
         }
         deliver();
     }
@@ -416,10 +418,10 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
         failed(cause);
     }
 
-    /** The connection has failed, or was not made. The network's thread calls. */
+    /** Reports that the connection failed or could not be established. Called on the event loop. */
     public void failed(Throwable cause) {
-        if (trouble == null) {
-            trouble = String.valueOf(cause.getMessage());
+        if (closeReason == null) {
+            closeReason = String.valueOf(cause.getMessage());
         }
         close();
         deliver();

@@ -26,16 +26,16 @@ import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * TLS for a {@link FrameConnection}, with the certificates that gRPC has. The caller names the frames in ALPN (RFC 7301),
- * where the port finds them before TLS begins: gRPC does a handshake of its own.
+ * TLS for a {@link FrameConnection}, with the same certificates as gRPC. The client announces frames through ALPN (RFC
+ * 7301). The server looks for that before it starts the handshake, because gRPC performs its own.
  */
 public final class FrameTls {
     private static final String PROTOCOL = "coracle";
 
-    /** How a ClientHello names this protocol alone: the extension's type, three lengths, and the name. */
+    /** The ALPN extension of a ClientHello that offers only this protocol: its type, three lengths and the name. */
     private static final byte[] EXTENSION = ("\0\20\0\12\0\10\7" + PROTOCOL).getBytes(StandardCharsets.US_ASCII);
 
-    /** What a TLS record begins with: its type, the version, and the length of the rest (RFC 8446 §5.1). */
+    /** The size of a TLS record's header: type, version and length (RFC 8446 §5.1). */
     private static final int RECORD_HEAD_BYTES = 5;
 
     private static final int LENGTH_OFFSET = 3;
@@ -46,7 +46,7 @@ public final class FrameTls {
         this.context = context;
     }
 
-    /** TLS for the port; null if the credentials are of a kind that cannot be read. */
+    /** Returns the server's TLS, or null unless these are TLS credentials that can be read. */
     public static @Nullable FrameTls of(ServerCredentials credentials) {
         if (!(credentials instanceof TlsServerCredentials tls)
                 || !tls.incomprehensible(EnumSet.of(
@@ -65,12 +65,12 @@ public final class FrameTls {
             builder.clientAuth(ClientAuth.valueOf(tls.getClientAuth().name()));
             return new FrameTls(build(builder, tls.getTrustManagers(), tls.getRootCertificates()));
         } catch (IOException | RuntimeException e) {
-            // gRPC refuses the same credentials, and says why.
+            // gRPC rejects the same credentials and reports the reason.
             return null;
         }
     }
 
-    /** TLS towards other nodes; null if the credentials are of a kind that cannot be read. */
+    /** Returns the client's TLS, or null unless these are TLS credentials that can be read. */
     public static @Nullable FrameTls of(ChannelCredentials credentials) {
         if (!(credentials instanceof TlsChannelCredentials tls)
                 || !tls.incomprehensible(EnumSet.of(
@@ -108,28 +108,28 @@ public final class FrameTls {
         return new ByteArrayInputStream(bytes);
     }
 
-    /** Tells whether the first record of a connection has come whole. */
+    /** Whether the first TLS record has arrived completely. */
     public static boolean hasFirstRecord(ByteBuf in) {
         return in.readableBytes() >= RECORD_HEAD_BYTES
                 && in.readableBytes() >= RECORD_HEAD_BYTES + in.getUnsignedShort(in.readerIndex() + LENGTH_OFFSET);
     }
 
-    /** Tells whether whoever sent a ClientHello wants to send frames. */
-    public static boolean isNamedIn(ByteBuf hello) {
+    /** Whether a ClientHello announces frames. */
+    public static boolean isAnnouncedIn(ByteBuf hello) {
         return ByteBufUtil.indexOf(Unpooled.wrappedBuffer(EXTENSION), hello) >= 0;
     }
 
-    /** The port's side of a connection. */
+    /** Creates the handler for an accepted connection. */
     public SslHandler newServerHandler() {
-        return named(context.newHandler(ByteBufAllocator.DEFAULT), null);
+        return configure(context.newHandler(ByteBufAllocator.DEFAULT), null);
     }
 
-    /** The caller's side of a connection to a host, whose certificate must be for that name. */
+    /** Creates the handler for an outgoing connection, which verifies the certificate against the host name. */
     public SslHandler newClientHandler(HostPort address) {
-        return named(context.newHandler(ByteBufAllocator.DEFAULT, address.host(), address.port()), "HTTPS");
+        return configure(context.newHandler(ByteBufAllocator.DEFAULT, address.host(), address.port()), "HTTPS");
     }
 
-    private static SslHandler named(SslHandler handler, @Nullable String identification) {
+    private static SslHandler configure(SslHandler handler, @Nullable String identification) {
         SSLParameters parameters = handler.engine().getSSLParameters();
         parameters.setApplicationProtocols(new String[] {PROTOCOL});
         parameters.setEndpointIdentificationAlgorithm(identification);

@@ -9,7 +9,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A call that opens a {@link FrameConnection}. */
+/** Presents the client side of a {@link FrameConnection} as a gRPC call. */
 public final class FramedClientCall extends ClientCall<Payload, byte[]> implements FrameConnection.Receiver {
     private final Consumer<FrameConnection> connect;
     private final Executor executor;
@@ -19,8 +19,8 @@ public final class FramedClientCall extends ClientCall<Payload, byte[]> implemen
 
     /**
      * @param connect opens the socket
-     * @param preface tells the node what is called
-     * @param executor tells the listener what happens, in order
+     * @param preface selects the service
+     * @param executor runs the listener's callbacks, in order
      */
     public FramedClientCall(Consumer<FrameConnection> connect, byte[] preface, int maxFrameBytes, Executor executor) {
         this.connect = connect;
@@ -46,7 +46,7 @@ public final class FramedClientCall extends ClientCall<Payload, byte[]> implemen
         connection.send(FrameConnection.MESSAGE, message);
     }
 
-    /** Tells the other side the IP address on which this node listens. */
+    /** Sends the IP address on which this node listens. */
     public void sendLocation(InetAddress ip) {
         connection.send(FrameConnection.LOCATION, Payload.of(ip.getAddress()));
     }
@@ -68,34 +68,34 @@ public final class FramedClientCall extends ClientCall<Payload, byte[]> implemen
 
     @Override
     public void onFrame(byte kind, byte[] bytes) {
-        Listener<byte[]> known = listener;
-        if (known != null && kind == FrameConnection.MESSAGE) {
-            executor.execute(() -> known.onMessage(bytes));
+        Listener<byte[]> current = listener;
+        if (current != null && kind == FrameConnection.MESSAGE) {
+            executor.execute(() -> current.onMessage(bytes));
         } else if (kind == FrameConnection.END) {
-            end(FramedServerCall.endOf(bytes));
+            end(FramedServerCall.decodeStatus(bytes));
             connection.close();
         }
     }
 
     @Override
     public void onReady() {
-        Listener<byte[]> known = listener;
-        if (known != null) {
-            executor.execute(known::onReady);
+        Listener<byte[]> current = listener;
+        if (current != null) {
+            executor.execute(current::onReady);
         }
     }
 
     @Override
-    public void onClosed(String trouble) {
-        end(Status.UNAVAILABLE.withDescription(trouble));
+    public void onClosed(String reason) {
+        end(Status.UNAVAILABLE.withDescription(reason));
         connection.close();
     }
 
     private void end(Status status) {
-        Listener<byte[]> known = listener;
-        if (known != null && !ended) {
+        Listener<byte[]> current = listener;
+        if (current != null && !ended) {
             ended = true;
-            executor.execute(() -> known.onClose(status, new Metadata()));
+            executor.execute(() -> current.onClose(status, new Metadata()));
         }
     }
 }

@@ -16,7 +16,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** A call that another node has opened by a {@link FrameConnection}. */
+/** Presents the server side of a {@link FrameConnection} as a gRPC call. */
 public final class FramedServerCall extends ServerCall<byte[], Payload> implements FrameConnection.Receiver {
     private final Attributes attributes;
     private final Executor executor;
@@ -26,8 +26,8 @@ public final class FramedServerCall extends ServerCall<byte[], Payload> implemen
     final FrameConnection connection;
 
     /**
-     * @param executor tells the listener what happens, in order
-     * @param handler begins to serve the call
+     * @param executor runs the listener's callbacks, in order
+     * @param handler starts serving the call and returns its listener
      */
     FramedServerCall(
             Attributes attributes,
@@ -40,14 +40,14 @@ public final class FramedServerCall extends ServerCall<byte[], Payload> implemen
         listener = handler.apply(this);
     }
 
-    /** How a call ended, as the last frame tells: the code in one byte, and the text. */
-    private static Payload payloadOf(Status end) {
+    /** Encodes a status for the last frame: one byte for the code, then the description. */
+    private static Payload encodeStatus(Status end) {
         String text = end.getDescription() == null ? "" : end.getDescription();
         return Payload.of(((char) end.getCode().value() + text).getBytes(StandardCharsets.UTF_8));
     }
 
-    /** The other way round. */
-    static Status endOf(byte[] bytes) {
+    /** Decodes the status in the last frame. */
+    static Status decodeStatus(byte[] bytes) {
         if (bytes.length == 0) {
             return Status.UNKNOWN;
         }
@@ -64,7 +64,7 @@ public final class FramedServerCall extends ServerCall<byte[], Payload> implemen
 
     @Override
     public void sendHeaders(Metadata headers) {
-        // Frames need none.
+        // Frame connections have no headers.
     }
 
     @Override
@@ -80,7 +80,7 @@ public final class FramedServerCall extends ServerCall<byte[], Payload> implemen
     @Override
     public void close(Status status, Metadata trailers) {
         ended = true;
-        connection.send(FrameConnection.END, payloadOf(status));
+        connection.send(FrameConnection.END, encodeStatus(status));
         connection.finish();
     }
 
@@ -114,7 +114,7 @@ public final class FramedServerCall extends ServerCall<byte[], Payload> implemen
         }
     }
 
-    /** The caller's IP address: the one on which it says it listens, or else the one from which it calls. */
+    /** The caller's IP address: the listening address that it announced, or else the connection's source address. */
     public @Nullable InetAddress callerIp() {
         if (!(attributes.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) instanceof InetSocketAddress remote)) {
             return null;
@@ -131,12 +131,12 @@ public final class FramedServerCall extends ServerCall<byte[], Payload> implemen
     }
 
     @Override
-    public void onClosed(String trouble) {
+    public void onClosed(String reason) {
         if (ended) {
             executor.execute(listener::onComplete);
         } else {
-            // Heard if the frames are what is wrong, and not the connection.
-            close(Status.INVALID_ARGUMENT.withDescription(trouble), new Metadata());
+            // The caller receives this if its frames were malformed but the connection still works.
+            close(Status.INVALID_ARGUMENT.withDescription(reason), new Metadata());
             executor.execute(listener::onCancel);
         }
     }

@@ -8,19 +8,19 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * A call that other nodes may open by a {@link FrameConnection}.
+ * A service that peers can call over a {@link FrameConnection}.
  *
- * @param preface what its connections begin with
- * @param maxFrameBytes the longest frame that is taken
- * @param executors give each call the one that tells its listener what happens
- * @param handler begins to serve a call
+ * @param preface the first bytes of its connections
+ * @param maxFrameBytes the largest frame that it accepts
+ * @param executors supplies each call with an executor for its listener's callbacks
+ * @param handler starts serving a call and returns its listener
  */
 public record FramedService(
         byte[] preface,
         int maxFrameBytes,
         Supplier<Executor> executors,
         Function<ServerCall<byte[], Payload>, ServerCall.Listener<byte[]>> handler) {
-    /** One whose calls are served on the network's threads, and so must not wait for anything. */
+    /** Creates a service whose callbacks run on the event loops, and so must not block. */
     public FramedService(
             byte[] preface,
             int maxFrameBytes,
@@ -28,7 +28,7 @@ public record FramedService(
         this(preface, maxFrameBytes, () -> Runnable::run, handler);
     }
 
-    /** Begins to serve a connection whose preface has come. */
+    /** Starts serving a connection whose preface has been read. */
     public FrameConnection accept(Attributes attributes) {
         return new FramedServerCall(attributes, maxFrameBytes, executors.get(), handler).connection;
     }

@@ -7,30 +7,31 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 
-/** A socket to which any thread may write, beside the one that reads from it. */
+/** A socket channel to which any thread can write directly, bypassing the event loop that reads from it. */
 public final class SharedSocket extends NioSocketChannel {
-    /** What one read takes at least, and at first. */
-    private static final int READ_BYTES = 16 << 10;
+    /** The minimum and initial size of the read buffer. */
+    private static final int MIN_READ_BYTES = 16 << 10;
 
-    private static final int MOST_READ_BYTES = 256 << 10;
+    private static final int MAX_READ_BYTES = 256 << 10;
 
-    /** One that is to be connected. */
+    /** Creates an unconnected socket. */
     public SharedSocket() {
-        readMuchAtOnce();
+        useLargeReadBuffers();
     }
 
-    /** One that a listening socket has accepted. */
+    /** Wraps an accepted socket. */
     public SharedSocket(Channel listening, SocketChannel socket) {
         super(listening, socket);
-        readMuchAtOnce();
+        useLargeReadBuffers();
     }
 
-    /** By default a channel that gets small messages reads so little at once that the next longer one takes two reads. */
-    private void readMuchAtOnce() {
-        config().setRecvByteBufAllocator(new AdaptiveRecvByteBufAllocator(READ_BYTES, READ_BYTES, MOST_READ_BYTES));
+    /** By default Netty shrinks the buffer after small messages, so that the next larger message needs two reads. */
+    private void useLargeReadBuffers() {
+        config().setRecvByteBufAllocator(
+                        new AdaptiveRecvByteBufAllocator(MIN_READ_BYTES, MIN_READ_BYTES, MAX_READ_BYTES));
     }
 
-    /** Writes as much as the system takes at once. Not to be called while the channel has something to write. */
+    /** Writes as much as possible without blocking. Must not be called while the channel has queued writes. */
     void write(ByteBuffer source) throws IOException {
         javaChannel().write(source);
     }

@@ -30,7 +30,7 @@ public final class GrpcSettings extends TransportSettings {
     public long incarnation;
     public Dialect dialect = Dialect.NATIVE;
 
-    @SuppressWarnings("NullAway.Init") // build() refuses null.
+    @SuppressWarnings("NullAway.Init") // check() refuses null.
     public RandomSource random;
 
     public ServerCredentials serverCredentials = InsecureServerCredentials.create();
@@ -49,7 +49,7 @@ public final class GrpcSettings extends TransportSettings {
     public int maxConnections = 256;
     public int maxIncomingConnections =
             (int) Math.min(Integer.MAX_VALUE, Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_CONNECTION);
-    public ReplyBudget answerBudget = ReplyBudget.PROCESS;
+    public ReplyBudget replyBudget = ReplyBudget.PROCESS;
     public int ioThreads = 2;
     public Duration silenceTimeout = Duration.ofSeconds(4);
     public Duration snapshotResumeTimeout = Duration.ofMinutes(1);
@@ -71,7 +71,7 @@ public final class GrpcSettings extends TransportSettings {
                 "must be 0, for no limit, or at least chunkBytes " + chunkBytes);
     }
 
-    /** The longest message that the port takes. */
+    /** The largest gRPC message that the server accepts. */
     public int maxRequestBytes() {
         return dialect == Dialect.RAFT_RS
                 ? Math.max(maxFrameBytes, maxSnapshotMessageBytes + Batch.OVERHEAD_BYTES)

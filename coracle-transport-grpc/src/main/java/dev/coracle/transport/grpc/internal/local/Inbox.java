@@ -34,19 +34,19 @@ public final class Inbox {
         return closed;
     }
 
-    /** Hands a message in; false if the node has no room, is not started, or the transport is closed. */
+    /** Delivers a message. Returns false if the node's queue is full, or the transport is not started or is closed. */
     public boolean offer(Message message) {
         Inbound in = inbound;
         return in != null && !closed && in.offer(group, message);
     }
 
-    /** Hands messages in that arrived together, and returns how many were taken. */
+    /** Delivers a batch, and returns how many of its messages the node accepted. */
     public int offer(List<Message> batch) {
         Inbound in = inbound;
         return in == null || closed ? 0 : in.offer(group, batch);
     }
 
-    /** Hands a note in. */
+    /** Delivers a note: auxiliary data that a peer sent along with its Raft messages. */
     public void offerNote(long from, byte[] note) {
         Inbound in = inbound;
         if (in != null && !closed) {
@@ -68,11 +68,11 @@ public final class Inbox {
         }
     }
 
-    /** What is wrong with a message that claims to come from {@code sender}, or {@code null}. */
+    /** Returns why a message received from {@code sender} is invalid, or null if it is valid. */
     public @Nullable Status fault(Message message, long sender) {
         if (message.type().isLocal()) {
             return Status.INVALID_ARGUMENT.withDescription(
-                    "Message.type: " + message.type().etcdName() + " never leaves a node");
+                    "Message.type: " + message.type().etcdName() + " is a local message and must not be sent");
         }
         if (message.from() != sender) {
             return Status.INVALID_ARGUMENT.withDescription("Message.from: " + Long.toUnsignedString(message.from())

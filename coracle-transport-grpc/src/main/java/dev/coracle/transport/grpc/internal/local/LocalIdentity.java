@@ -16,12 +16,12 @@ public final class LocalIdentity {
         listenAddress = new InetSocketAddress(config.listenAddress.host(), config.listenAddress.port());
     }
 
-    /** Sets what handshakes say of where this node listens. */
+    /** Sets the listening address that handshakes announce. */
     public void advertise(String newAddress) {
         address = newAddress;
     }
 
-    /** Sets what handshakes say of the starts with this node's data directory. */
+    /** Sets the ids of the latest starts from this node's data directory, which handshakes announce. */
     public void tellStarts(List<Long> newStarts) {
         starts = newStarts;
     }

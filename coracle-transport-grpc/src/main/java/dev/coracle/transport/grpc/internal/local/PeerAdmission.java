@@ -14,15 +14,15 @@ import java.util.Map;
 
 /** Accepts or refuses the handshakes of peers, and remembers which nodes were removed. Thread-safe. */
 public final class PeerAdmission {
-    /** How many removed nodes are remembered; the one longest removed is forgotten first. */
-    private static final int MOST_REMOVED = 10_000;
+    /** How many removed nodes are remembered. The oldest removal is forgotten first. */
+    private static final int MAX_REMOVED = 10_000;
 
     private final Map<Long, Boolean> removed = Collections.synchronizedMap(new LinkedHashMap<>() {
         private static final long serialVersionUID = 1L;
 
         @Override
         protected boolean removeEldestEntry(Map.Entry<Long, Boolean> eldest) {
-            return size() > MOST_REMOVED;
+            return size() > MAX_REMOVED;
         }
     });
 
@@ -37,24 +37,24 @@ public final class PeerAdmission {
         removed.put(node, true);
     }
 
-    /** A node is a member, maybe again. */
+    /** Admits a node again if it was removed. */
     public void add(long node) {
         removed.remove(node);
     }
 
-    /** Decides about the opener of a stream. */
-    public Verdict examine(Handshake handshake, Attributes attributes) {
-        Verdict verdict = judge(handshake, AcceptedConnection.describe(attributes));
-        AcceptedConnection visitor = attributes.get(AcceptedConnection.KEY);
-        if (verdict.isAccepted() && visitor != null) {
-            visitor.place().admitMember();
+    /** Checks a handshake. If it is accepted, its connection counts as a member's for the port's limits. */
+    public Verdict checkHandshake(Handshake handshake, Attributes attributes) {
+        Verdict verdict = verdictFor(handshake, AcceptedConnection.describe(attributes));
+        AcceptedConnection caller = attributes.get(AcceptedConnection.KEY);
+        if (verdict.isAccepted() && caller != null) {
+            caller.place().admitMember();
         }
         return verdict;
     }
 
-    private Verdict judge(Handshake handshake, Connection connection) {
+    private Verdict verdictFor(Handshake handshake, Connection connection) {
         if (handshake.version() != Handshake.VERSION) {
-            return differs(RefusalCode.VERSION, "version", Handshake.VERSION, handshake.version());
+            return mismatch(RefusalCode.VERSION, "version", Handshake.VERSION, handshake.version());
         }
         if (handshake.clusterId() != config.clusterId) {
             if (handshake.receiver() == config.id) {
@@ -62,16 +62,17 @@ public final class PeerAdmission {
             } else {
                 config.listener.misaddressed(handshake);
             }
-            return differs(RefusalCode.CLUSTER, "cluster", config.clusterId, handshake.clusterId());
+            return mismatch(RefusalCode.CLUSTER, "cluster", config.clusterId, handshake.clusterId());
         }
         if (handshake.group() != config.group) {
-            return differs(RefusalCode.GROUP, "group", config.group, handshake.group());
+            return mismatch(RefusalCode.GROUP, "group", config.group, handshake.group());
         }
         if (config.dialect == Dialect.RAFT_RS) {
             return Verdict.refused(RefusalCode.DIALECT, "this cluster speaks raftify's protocol");
         }
-        // Before the receiver: a member that was removed while it was down may find others at the old addresses.
-        Verdict verdict = removedVerdictOf(handshake.node());
+        // Check this before the receiver's id: a member that was removed while it was down may find other nodes at the
+        // old addresses.
+        Verdict verdict = checkNotRemoved(handshake.node());
         if (!verdict.isAccepted()) {
             return verdict;
         }
@@ -90,17 +91,17 @@ public final class PeerAdmission {
         return config.admission.admit(handshake, connection);
     }
 
-    /** Accepts all who were not removed. */
-    public Verdict removedVerdictOf(long node) {
+    /** Refuses a removed node and accepts any other. */
+    public Verdict checkNotRemoved(long node) {
         return removed.containsKey(node)
                 ? Verdict.refused(RefusalCode.REMOVED, Logs.node(node) + " was removed from the cluster")
                 : Verdict.ACCEPTED;
     }
 
-    public static Verdict differs(RefusalCode code, String what, long own, long other) {
+    public static Verdict mismatch(RefusalCode code, String field, long own, long other) {
         return Verdict.refused(
                 code,
-                what + ": it is " + Long.toUnsignedString(own) + " here, the caller has "
+                field + ": it is " + Long.toUnsignedString(own) + " here, the caller has "
                         + Long.toUnsignedString(other));
     }
 }

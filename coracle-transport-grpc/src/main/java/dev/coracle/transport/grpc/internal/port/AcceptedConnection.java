@@ -6,8 +6,8 @@ import io.grpc.Attributes;
 import io.grpc.Grpc;
 
 /** An incoming connection, with its share of the port's limits. */
-public record AcceptedConnection(AcceptedSocket socket, ConnectionLimit.Place place, PendingReplies answers) {
-    /** Finds it among the attributes of a call. Absent if the connection was closed before gRPC was ready. */
+public record AcceptedConnection(AcceptedSocket socket, ConnectionLimit.Place place, PendingReplies replies) {
+    /** The key in a call's attributes. It is absent if the connection was closed before gRPC was ready. */
     public static final Attributes.Key<AcceptedConnection> KEY = Attributes.Key.create("coracle-visitor");
 
     /** The remote address and TLS session in the attributes of a call. */

@@ -13,16 +13,16 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/** The open connections of a port. As a filter, it adds the {@link AcceptedConnection} to the attributes of gRPC's calls. */
+/** The open connections of a port. As a filter, it adds the {@link AcceptedConnection} to gRPC's call attributes. */
 public final class AcceptedConnections extends ServerTransportFilter {
-    private record Ends(
+    private record Endpoints(
             @Nullable SocketAddress local, @Nullable SocketAddress remote) {}
 
     private final ReplyBudget budget;
     private final Scheduler scheduler;
     private final Executor handlers;
     private final ConnectionLimit limit;
-    private final Map<Ends, AcceptedConnection> open = new ConcurrentHashMap<>();
+    private final Map<Endpoints, AcceptedConnection> open = new ConcurrentHashMap<>();
 
     public AcceptedConnections(int maxConnections, ReplyBudget budget, Scheduler scheduler, Executor handlers) {
         this.budget = budget;
@@ -45,34 +45,34 @@ public final class AcceptedConnections extends ServerTransportFilter {
             socket.close();
             return null;
         }
-        PendingReplies answers = new PendingReplies(budget, scheduler, handlers, socket::abort);
-        AcceptedConnection visitor = new AcceptedConnection(socket, place, answers);
+        PendingReplies replies = new PendingReplies(budget, scheduler, handlers, socket::abort);
+        AcceptedConnection caller = new AcceptedConnection(socket, place, replies);
         Socket addresses = raw.socket();
-        Ends ends = new Ends(addresses.getLocalSocketAddress(), addresses.getRemoteSocketAddress());
-        open.put(ends, visitor);
+        Endpoints endpoints = new Endpoints(addresses.getLocalSocketAddress(), addresses.getRemoteSocketAddress());
+        open.put(endpoints, caller);
         socket.onClose(() -> {
-            open.remove(ends, visitor);
+            open.remove(endpoints, caller);
             place.release();
-            answers.close();
+            replies.close();
         });
-        return visitor;
+        return caller;
     }
 
     @Override
     public Attributes transportReady(Attributes attributes) {
-        AcceptedConnection visitor = open.get(new Ends(
+        AcceptedConnection caller = open.get(new Endpoints(
                 attributes.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR), attributes.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)));
-        return visitor == null
+        return caller == null
                 ? attributes
-                : attributes.toBuilder().set(AcceptedConnection.KEY, visitor).build();
+                : attributes.toBuilder().set(AcceptedConnection.KEY, caller).build();
     }
 
     /**
-     * Closes what is still open when all threads have ended: a socket that was on its way from one channel to another, or
-     * to a thread that was about to end. Its caller would wait for answers, also when another node listens here.
+     * Closes the sockets that remain after all threads have ended: those being handed to another channel, or to a
+     * thread that was terminating. Their callers would otherwise keep waiting, even if a new node listens on this port.
      */
     public void close() {
-        open.values().forEach(visitor -> visitor.socket().close());
+        open.values().forEach(caller -> caller.socket().close());
         limit.close();
     }
 }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** An accepted socket that any thread can close, also while it passes from the doorkeeper's channel to gRPC's. */
+/** An accepted socket that any thread can close, even during its handover from {@link ProtocolDetector} to gRPC. */
 final class AcceptedSocket {
     private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
 
@@ -30,7 +30,7 @@ final class AcceptedSocket {
         var unused = closed.thenRun(task);
     }
 
-    /** Notes the channel that now serves the socket. On that channel's thread. */
+    /** Records the channel that now owns the socket. Called on that channel's event loop. */
     void attach(Channel channel) {
         owner = channel;
         channel.closeFuture().addListener(done -> closed.complete(true));
@@ -39,12 +39,12 @@ final class AcceptedSocket {
         }
     }
 
-    /** Notes that its channel passes the socket on. On that channel's thread. */
+    /** Records that the owning channel is handing the socket over. Called on that channel's event loop. */
     void detach() {
         owner = null;
     }
 
-    /** Closes it soon, bypassing the handlers of TLS and gRPC, which would wait for the other side. */
+    /** Closes the socket asynchronously, bypassing the TLS and gRPC handlers, which would wait for the peer. */
     void abort() {
         aborted = true;
         Channel channel = owner;
@@ -62,7 +62,7 @@ final class AcceptedSocket {
         }
     }
 
-    /** Closes a socket that no running channel serves. */
+    /** Closes a socket that no running channel owns. */
     void close() {
         try {
             raw.close();

@@ -5,21 +5,21 @@ import java.net.SocketAddress;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** The hosts that were noticed last, so that each is worth one line of the log. */
+/** A bounded set of the hosts most recently warned about, so that each host causes only one warning. */
 final class LoggedHosts {
-    private static final int MOST_HOSTS = 1_000;
+    private static final int MAX_HOSTS = 1_000;
 
     private final Map<String, Boolean> hosts = new LinkedHashMap<>() {
         private static final long serialVersionUID = 1L;
 
         @Override
         protected boolean removeEldestEntry(Map.Entry<String, Boolean> eldest) {
-            return size() > MOST_HOSTS;
+            return size() > MAX_HOSTS;
         }
     };
 
-    /** Tells whether the host of an address was not noticed yet, and notices it. */
-    synchronized boolean isNews(SocketAddress remote) {
+    /** Adds the host of an address. Returns true if it was not in the set. */
+    synchronized boolean add(SocketAddress remote) {
         String host = remote instanceof InetSocketAddress address ? address.getHostString() : remote.toString();
         return hosts.put(host, true) == null;
     }

@@ -16,23 +16,23 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Accounts for the answers that wait for one connection, and holds back the queries whose answers would pile up behind
- * them. Thread-safe; requests are never called under its lock.
+ * Accounts for the replies queued on one connection, and postpones queries whose replies would pile up behind them.
+ * Thread-safe; queries are never called under its lock.
  */
 public final class PendingReplies {
-    /** Queries are postponed while this much waits for their connection. */
+    /** Queries are postponed while this many bytes are queued on their connection. */
     private static final int WINDOW_BYTES = 4 << 20;
 
-    /** How long a connection may hold a part of a full pool without finishing an answer. */
+    /** A connection is closed if it holds memory of a full pool for this long without completing a reply. */
     private static final long STALL_SECONDS = 10;
 
-    /** A request that changes nothing, so that its answer can be computed again instead of being kept. */
+    /** A read-only request, whose reply can be recomputed instead of being kept in memory. */
     public interface Query {
-        /** Hands it to its handler again. */
-        void repeat();
+        /** Passes the request to its handler again. */
+        void retry();
 
-        /** Refuses it. */
-        void giveUp();
+        /** Refuses the request. */
+        void refuse();
     }
 
     private final ReplyBudget budget;
@@ -40,26 +40,27 @@ public final class PendingReplies {
     private final Executor handlers;
     private final Runnable disconnect;
 
-    /** What this connection has taken from each pool; {@link #bytes} is the sum. */
-    private final Map<Pool, Long> taken = new HashMap<>();
+    /** The bytes that this connection holds in each pool; {@link #bytes} is their sum. */
+    private final Map<Pool, Long> bytesByPool = new HashMap<>();
 
     private long bytes;
 
     /**
-     * With the sizes of their discarded answers. Not empty only while bytes wait or a query is being repeated, and the
-     * end of either resumes them. Letting the connection drain first gives the caller's other requests their turn.
+     * The postponed queries, with the sizes of their discarded replies. Non-empty only while bytes are queued or a
+     * query is being retried; the end of either resumes them. Letting the connection drain first gives the caller's
+     * other requests their turn.
      */
     private final Map<Query, Integer> postponed = new LinkedHashMap<>();
 
-    private final Set<Query> repeating = new HashSet<>();
+    private final Set<Query> retrying = new HashSet<>();
 
-    /** Of the queries that were postponed and have not ended. */
+    /** The deadline timers of the queries that were postponed and are not yet complete. */
     private final Map<Query, Future<?>> deadlines = new HashMap<>();
 
-    /** The pool that had no room for the result of a command, until it has room again. */
+    /** The pool that was too full for a command's result; null again once it has capacity. */
     private volatile @Nullable Pool exhausted;
 
-    private long sentAnswers;
+    private long sentReplies;
     private boolean watching;
     private boolean closed;
 
@@ -70,13 +71,15 @@ public final class PendingReplies {
         this.disconnect = disconnect;
     }
 
-    /** Takes memory for an answer. Returns what releases it, to be run once, or null if there is no room. */
+    /**
+     * Reserves memory for a reply. Returns the action that releases it, to be run once, or null if none is available.
+     */
     public synchronized @Nullable Runnable reserve(int sizeBytes, boolean reserved) {
         Pool pool = budget.poolFor(sizeBytes, reserved);
         if (closed || !pool.maybeTake(sizeBytes)) {
             return null;
         }
-        taken.merge(pool, (long) sizeBytes, Long::sum);
+        bytesByPool.merge(pool, (long) sizeBytes, Long::sum);
         bytes += sizeBytes;
         if (!watching) {
             watch();
@@ -84,12 +87,12 @@ public final class PendingReplies {
         return () -> release(pool, sizeBytes);
     }
 
-    /** Notes that the result of a command was dropped. */
+    /** Records that a command's result was dropped. */
     public void dropped(int sizeBytes, boolean reserved) {
         exhausted = budget.poolFor(sizeBytes, reserved);
     }
 
-    /** Tells whether the next result would probably be dropped too, so that refusing the request is better. */
+    /** Whether the next result would probably be dropped too, so that it is better to refuse the request. */
     public boolean isDropping() {
         Pool pool = exhausted;
         if (pool != null && !pool.isFull()) {
@@ -99,19 +102,19 @@ public final class PendingReplies {
         return pool != null;
     }
 
-    /** Postpones a query if its answer would wait behind too much. If so, {@link #ended} must follow its end. */
-    public synchronized boolean maybePostpone(Query query, int sizeBytes, boolean reserved, Duration patience) {
-        boolean overtakes = !postponed.isEmpty() && !repeating.contains(query);
-        // The second half of a pool is left to connections for which nothing waits yet.
-        boolean crowded =
+    /** Postpones a query if too much is queued ahead of its reply. If so, call {@link #ended} when it completes. */
+    public synchronized boolean maybePostpone(Query query, int sizeBytes, boolean reserved, Duration timeout) {
+        boolean overtakes = !postponed.isEmpty() && !retrying.contains(query);
+        // The second half of a pool is reserved for connections with nothing queued.
+        boolean congested =
                 bytes >= WINDOW_BYTES || budget.poolFor(sizeBytes, reserved).isHalfFull();
-        if (bytes == 0 || !(overtakes || crowded)) {
+        if (bytes == 0 || !(overtakes || congested)) {
             return false;
         }
-        repeating.remove(query);
+        retrying.remove(query);
         postponed.put(query, sizeBytes);
         if (!deadlines.containsKey(query)) {
-            deadlines.put(query, timer.schedule(query::giveUp, patience.toNanos(), TimeUnit.NANOSECONDS));
+            deadlines.put(query, timer.schedule(query::refuse, timeout.toNanos(), TimeUnit.NANOSECONDS));
         }
         return true;
     }
@@ -125,23 +128,23 @@ public final class PendingReplies {
             }
             deadline.cancel(false);
             postponed.remove(query);
-            repeating.remove(query);
+            retrying.remove(query);
         }
         resume();
     }
 
-    /** Releases everything, because the connection is closed. */
+    /** Releases all memory and refuses the postponed queries. Called when the connection has closed. */
     void close() {
         List<Query> queries;
         synchronized (this) {
             closed = true;
-            taken.forEach(Pool::release);
-            taken.clear();
+            bytesByPool.forEach(Pool::release);
+            bytesByPool.clear();
             bytes = 0;
             queries = List.copyOf(postponed.keySet());
             postponed.clear();
         }
-        queries.forEach(Query::giveUp);
+        queries.forEach(Query::refuse);
     }
 
     private void release(Pool pool, int sizeBytes) {
@@ -150,9 +153,9 @@ public final class PendingReplies {
                 return;
             }
             pool.release(sizeBytes);
-            taken.merge(pool, (long) -sizeBytes, Long::sum);
+            bytesByPool.merge(pool, (long) -sizeBytes, Long::sum);
             bytes -= sizeBytes;
-            sentAnswers++;
+            sentReplies++;
             if (postponed.isEmpty()) {
                 return;
             }
@@ -163,27 +166,27 @@ public final class PendingReplies {
     private void resume() {
         List<Query> due = new ArrayList<>();
         synchronized (this) {
-            long room = bytes == 0 && repeating.isEmpty() ? WINDOW_BYTES : 0;
+            long room = bytes == 0 && retrying.isEmpty() ? WINDOW_BYTES : 0;
             for (var entries = postponed.entrySet().iterator(); room > 0 && entries.hasNext(); entries.remove()) {
                 var next = entries.next();
                 due.add(next.getKey());
                 room -= next.getValue();
             }
-            repeating.addAll(due);
+            retrying.addAll(due);
         }
-        due.forEach(query -> handlers.execute(query::repeat));
+        due.forEach(query -> handlers.execute(query::retry));
     }
 
     private void watch() {
         watching = true;
-        long sentBefore = sentAnswers;
+        long sentBefore = sentReplies;
         var unused = timer.schedule(() -> checkProgress(sentBefore), STALL_SECONDS, TimeUnit.SECONDS);
     }
 
     private synchronized void checkProgress(long sentBefore) {
         watching = false;
-        if (sentAnswers == sentBefore
-                && taken.entrySet().stream()
+        if (sentReplies == sentBefore
+                && bytesByPool.entrySet().stream()
                         .anyMatch(part -> part.getValue() > 0 && part.getKey().isFull())) {
             disconnect.run();
         } else if (bytes > 0) {

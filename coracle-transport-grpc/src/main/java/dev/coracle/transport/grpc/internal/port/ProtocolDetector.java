@@ -33,17 +33,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks at the first bytes of each connection, and gives it to gRPC or has it carry frames. All others are closed: port
- * scanners, clients of other protocols. gRPC would close them too, with a stack trace each; here there is one line a
- * host, for as long as it is among the last ones that were noticed.
+ * Reads the first bytes of each connection and hands it to gRPC or to a {@link FramedService}. Other connections, such
+ * as those of port scanners or other protocols, are closed. gRPC would log a stack trace for each of them; this class
+ * warns once per host (see {@link LoggedHosts}).
  *
- * <p>gRPC gets a fresh channel around the same socket, which repeats what was read: it would end a channel that does not
- * begin as it expects, even if it did not see those bytes.
+ * <p>gRPC gets a new channel around the same socket, which replays the bytes already read. It would close the original
+ * channel if that did not begin as expected, even without having seen those bytes.
  */
 public final class ProtocolDetector {
     private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
 
-    /** What an HTTP/2 connection begins with (RFC 9113 §3.4). */
+    /** The HTTP/2 connection preface (RFC 9113 §3.4). */
     private static final byte[] HTTP2 = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
 
     /** A TLS record with a handshake, major version 3 (RFC 8446 §5.1). */
@@ -55,83 +55,87 @@ public final class ProtocolDetector {
     private final Duration handshakeTimeout;
     private final BooleanSupplier isClosed;
     private final @Nullable FrameTls tls;
-    private final AcceptedConnections visitors;
-    private final byte[] grpc;
+    private final AcceptedConnections connections;
+    private final byte[] grpcPrefix;
     private final List<FramedService> framed;
 
-    private final LoggedHosts strangers = new LoggedHosts();
+    private final LoggedHosts loggedHosts = new LoggedHosts();
 
-    /** @param framed what may come in frames; all prefaces are of one length */
+    /**
+     * @param tls TLS for frames; null on a plaintext port, or if the credentials cannot be read
+     * @param encrypted whether the port uses TLS
+     * @param framed the services offered in frames, if any; all prefaces have the same length
+     */
     public ProtocolDetector(
             EventLoopGroup eventLoops,
             Duration handshakeTimeout,
             BooleanSupplier isClosed,
             @Nullable FrameTls tls,
-            AcceptedConnections visitors,
+            AcceptedConnections connections,
             boolean encrypted,
             List<FramedService> framed) {
         this.eventLoops = eventLoops;
         this.handshakeTimeout = handshakeTimeout;
         this.isClosed = isClosed;
         this.tls = tls;
-        this.visitors = visitors;
+        this.connections = connections;
         this.framed = framed;
-        grpc = encrypted ? TLS : HTTP2;
+        grpcPrefix = encrypted ? TLS : HTTP2;
     }
 
-    /** A listening socket for gRPC, which has the doorkeeper look at every connection first. */
+    /** Creates gRPC's listening channel, which passes every connection through this detector first. */
     public NioServerSocketChannel newServerChannel() {
         return new NioServerSocketChannel() {
             @Override
             protected int doReadMessages(List<Object> accepted) throws IOException {
-                if (visitors.isBacklogged()) {
+                if (connections.isBacklogged()) {
                     config().setAutoRead(false);
                     var unused = eventLoop()
                             .schedule(() -> config().setAutoRead(true), ACCEPT_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
                     return 0;
                 }
                 SocketChannel socket = javaChannel().accept();
-                AcceptedConnection visitor = socket == null ? null : visitors.accept(socket);
-                if (visitor != null) {
-                    look(this, visitor);
+                AcceptedConnection caller = socket == null ? null : connections.accept(socket);
+                if (caller != null) {
+                    detect(this, caller);
                 }
-                // Nothing for gRPC yet.
+                // gRPC gets the connection later, once its protocol is known.
                 return 0;
             }
         };
     }
 
-    private void look(NioServerSocketChannel server, AcceptedConnection visitor) {
-        SharedSocket channel = new SharedSocket(server, visitor.socket().raw);
-        channel.pipeline().addLast(new Look(server, visitor));
+    private void detect(NioServerSocketChannel server, AcceptedConnection caller) {
+        SharedSocket channel = new SharedSocket(server, caller.socket().raw);
+        channel.pipeline().addLast(new PrefaceDecoder(server, caller));
         eventLoops.register(channel).addListener(done -> {
             if (!done.isSuccess()) {
-                visitor.socket().close();
+                caller.socket().close();
             }
         });
     }
 
     /** Gives a socket to gRPC, as if it had just been accepted. */
-    private void giveToGrpc(NioServerSocketChannel server, AcceptedSocket socket, ByteBuf seen) {
+    private void handOverToGrpc(NioServerSocketChannel server, AcceptedSocket socket, ByteBuf consumed) {
         try {
             server.eventLoop().execute(() -> {
                 if (!isClosed.getAsBoolean()) {
-                    server.pipeline().fireChannelRead(repeating(seen, server, socket));
+                    server.pipeline().fireChannelRead(replaying(consumed, server, socket));
                 }
             });
         } catch (RejectedExecutionException e) {
-            LOG.debug("a connection came while the transport was closing");
+            LOG.debug("a connection was accepted while the transport was closing");
         }
     }
 
-    private static NioSocketChannel repeating(ByteBuf seen, NioServerSocketChannel server, AcceptedSocket socket) {
+    private static NioSocketChannel replaying(ByteBuf consumed, NioServerSocketChannel server, AcceptedSocket socket) {
         NioSocketChannel fresh = new NioSocketChannel(server, socket.raw);
         fresh.pipeline().addLast(new ChannelInboundHandlerAdapter() {
             @Override
             public void channelActive(ChannelHandlerContext channel) {
                 socket.attach(fresh);
                 channel.fireChannelActive();
-                channel.fireChannelRead(seen);
+                channel.fireChannelRead(consumed);
                 channel.fireChannelReadComplete();
                 channel.pipeline().remove(this);
             }
@@ -139,9 +143,9 @@ public final class ProtocolDetector {
         return fresh;
     }
 
-    private void turnAway(ChannelHandlerContext channel, String reason) {
+    private void reject(ChannelHandlerContext channel, String reason) {
         SocketAddress remote = channel.channel().remoteAddress();
-        if (remote != null && strangers.isNews(remote)) {
+        if (remote != null && loggedHosts.add(remote)) {
             LOG.warn("closing a connection from {} {}; more from there are not logged", remote, reason);
         } else {
             LOG.debug("closing a connection from {} {}", remote, reason);
@@ -149,29 +153,29 @@ public final class ProtocolDetector {
         ChannelFuture unused = channel.close();
     }
 
-    private static boolean begins(ByteBuf in, byte[] beginning) {
-        for (int i = 0; i < Math.min(in.readableBytes(), beginning.length); i++) {
-            if (in.getByte(in.readerIndex() + i) != beginning[i]) {
+    private static boolean matchesPrefix(ByteBuf in, byte[] prefix) {
+        for (int i = 0; i < Math.min(in.readableBytes(), prefix.length); i++) {
+            if (in.getByte(in.readerIndex() + i) != prefix[i]) {
                 return false;
             }
         }
         return true;
     }
 
-    private final class Look extends ByteToMessageDecoder {
+    private final class PrefaceDecoder extends ByteToMessageDecoder {
         private final NioServerSocketChannel server;
-        private final AcceptedConnection visitor;
-        private @Nullable ScheduledFuture<?> patience;
+        private final AcceptedConnection caller;
+        private @Nullable ScheduledFuture<?> timeout;
 
-        Look(NioServerSocketChannel server, AcceptedConnection visitor) {
+        PrefaceDecoder(NioServerSocketChannel server, AcceptedConnection caller) {
             this.server = server;
-            this.visitor = visitor;
+            this.caller = caller;
         }
 
         @Override
         public void handlerAdded(ChannelHandlerContext channel) {
-            visitor.socket().attach(channel.channel());
-            patience = channel.executor()
+            caller.socket().attach(channel.channel());
+            timeout = channel.executor()
                     .schedule(
                             () -> {
                                 ChannelFuture unused = channel.close();
@@ -182,15 +186,15 @@ public final class ProtocolDetector {
 
         @Override
         protected void handlerRemoved0(ChannelHandlerContext channel) {
-            if (patience != null) {
-                patience.cancel(false);
+            if (timeout != null) {
+                timeout.cancel(false);
             }
         }
 
         @Override
         public void exceptionCaught(ChannelHandlerContext channel, Throwable cause) {
             if (cause.getCause() instanceof SSLException failure) {
-                turnAway(channel, "whose TLS handshake failed: " + failure.getMessage());
+                reject(channel, "whose TLS handshake failed: " + failure.getMessage());
             } else {
                 // Usually a reset by a caller that no longer needs the connection.
                 LOG.debug("closing a connection from {}: {}", channel.channel().remoteAddress(), cause.toString());
@@ -198,12 +202,12 @@ public final class ProtocolDetector {
             }
         }
 
-        /** The service that the first bytes name, of which some may be missing; null if they name none. */
-        private @Nullable FramedService serviceNamedIn(ByteBuf in, @Nullable SslHandler decrypting) {
-            // On a port with TLS frames are taken out of TLS alone.
-            if ((tls == null) == (decrypting == null)) {
+        /** The service whose preface matches the bytes received so far, or null. */
+        private @Nullable FramedService matchService(ByteBuf in, @Nullable SslHandler tlsHandler) {
+            // A TLS port accepts frames only inside TLS.
+            if ((tls == null) == (tlsHandler == null)) {
                 for (FramedService service : framed) {
-                    if (begins(in, service.preface())) {
+                    if (matchesPrefix(in, service.preface())) {
                         return service;
                     }
                 }
@@ -213,45 +217,46 @@ public final class ProtocolDetector {
 
         @Override
         protected void decode(ChannelHandlerContext channel, ByteBuf in, List<Object> out) {
-            SslHandler decrypting = channel.pipeline().get(SslHandler.class);
-            FramedService service = serviceNamedIn(in, decrypting);
-            if (decrypting == null && begins(in, grpc)) {
-                if (in.readableBytes() < grpc.length || (tls != null && !FrameTls.hasFirstRecord(in))) {
+            SslHandler tlsHandler = channel.pipeline().get(SslHandler.class);
+            FramedService service = matchService(in, tlsHandler);
+            if (tlsHandler == null && matchesPrefix(in, grpcPrefix)) {
+                if (in.readableBytes() < grpcPrefix.length || (tls != null && !FrameTls.hasFirstRecord(in))) {
                     return;
                 }
-                visitor.place().spoke();
-                ByteBuf seen = Unpooled.copiedBuffer(in);
+                caller.place().spoke();
+                ByteBuf consumed = Unpooled.copiedBuffer(in);
                 in.skipBytes(in.readableBytes());
-                if (tls != null && !framed.isEmpty() && FrameTls.isNamedIn(seen)) {
-                    // What comes out of it comes here again.
-                    channel.pipeline().addFirst(tls.newServerHandler()).fireChannelRead(seen);
+                if (tls != null && !framed.isEmpty() && FrameTls.isAnnouncedIn(consumed)) {
+                    // The decrypted bytes pass through this decoder again.
+                    channel.pipeline().addFirst(tls.newServerHandler()).fireChannelRead(consumed);
                     return;
                 }
                 channel.channel().config().setAutoRead(false);
                 channel.pipeline().remove(this);
-                visitor.socket().detach();
-                channel.channel().deregister().addListener(done -> giveToGrpc(server, visitor.socket(), seen));
+                caller.socket().detach();
+                channel.channel().deregister().addListener(done -> handOverToGrpc(server, caller.socket(), consumed));
             } else if (service != null) {
                 if (in.readableBytes() >= service.preface().length) {
-                    visitor.place().spoke();
-                    if (begins(in, FrameConnection.CALLS) && !visitor.place().admitClient(false)) {
-                        // The caller continues with gRPC, where it may have a place already.
+                    caller.place().spoke();
+                    if (matchesPrefix(in, FrameConnection.CALLS)
+                            && !caller.place().admitClient(false)) {
+                        // The caller falls back to gRPC, where it may already have an admitted connection.
                         in.skipBytes(in.readableBytes());
                         ChannelFuture unused = channel.close();
                         return;
                     }
                     in.skipBytes(service.preface().length);
                     Attributes.Builder attributes = Attributes.newBuilder()
-                            .set(AcceptedConnection.KEY, visitor)
+                            .set(AcceptedConnection.KEY, caller)
                             .set(
                                     Grpc.TRANSPORT_ATTR_REMOTE_ADDR,
                                     channel.channel().remoteAddress());
-                    if (decrypting != null) {
+                    if (tlsHandler != null) {
                         attributes.set(
                                 Grpc.TRANSPORT_ATTR_SSL_SESSION,
-                                decrypting.engine().getSession());
+                                tlsHandler.engine().getSession());
                     }
-                    // What was read behind the preface goes on to the connection.
+                    // Removing this decoder forwards the bytes after the preface to the frame connection.
                     channel.pipeline()
                             .addLast(service.accept(attributes.build()))
                             .remove(this);
@@ -259,7 +264,7 @@ public final class ProtocolDetector {
             } else {
                 in.skipBytes(in.readableBytes());
                 if (channel.channel().isOpen()) {
-                    turnAway(channel, "that does not speak gRPC");
+                    reject(channel, "that does not speak gRPC");
                 }
             }
         }

@@ -3,8 +3,8 @@ package dev.coracle.transport.grpc.internal.port;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The memory for answers that wait for their sockets. Clients and members have pools of their own, and so have small and
- * large answers: slow readers of large answers cannot displace the results of ordinary commands. Thread-safe.
+ * Limits the memory of replies that wait to be written. Clients and members have separate pools, and so do small and
+ * large replies, so that slow readers of large replies cannot displace the results of ordinary commands. Thread-safe.
  */
 public final class ReplyBudget {
     /** The default, which all transports of the process share as they share the heap. */
@@ -25,7 +25,7 @@ public final class ReplyBudget {
         reservedSmall = new Pool(maxBytes / 4);
     }
 
-    /** The pool for an answer; {@code reserved} if its request may use the room that is kept for members. */
+    /** The pool for a reply; {@code reserved} if its request may use the capacity reserved for members. */
     Pool poolFor(int sizeBytes, boolean reserved) {
         if (sizeBytes <= SMALL_BYTES) {
             return reserved ? reservedSmall : small;
@@ -33,7 +33,7 @@ public final class ReplyBudget {
         return reserved ? reservedLarge : large;
     }
 
-    /** A count of bytes that exceeds its limit by at most one answer, so that an answer of any size can be sent. */
+    /** A byte counter that may exceed its limit by one reply, so that a reply of any size can be sent. */
     static final class Pool {
         private final long maxBytes;
         private final AtomicLong usedBytes = new AtomicLong();

@@ -8,8 +8,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Says in the log which setting it was that made gRPC refuse a message for its size. gRPC does so itself before the
- * message is in memory, and tells the sender both sizes.
+ * Logs the setting responsible when gRPC rejects an oversized message. gRPC rejects it before buffering it, and reports
+ * both the size and the limit to the sender.
  */
 public final class OversizeLogger extends ServerStreamTracer.Factory {
     private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);

@@ -30,7 +30,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** raftify's service: its messages go to the node, its requests to the framework. */
+/**
+ * Serves raftify's gRPC service. Raft messages go to the node, all other requests to the {@link RaftServiceHandler}.
+ */
 public final class RaftService {
     private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
     private static final int OFFER_RETRY_MILLIS = 5;
@@ -40,7 +42,7 @@ public final class RaftService {
     private final Scheduler scheduler;
     private final Executor snapshotExecutor;
     private final PeerAdmission peers;
-    private final RequestDispatcher unary;
+    private final RequestDispatcher dispatcher;
     private final AtomicInteger storing = new AtomicInteger();
 
     public RaftService(
@@ -49,18 +51,18 @@ public final class RaftService {
             Scheduler scheduler,
             Executor snapshotExecutor,
             PeerAdmission peers,
-            RequestDispatcher unary) {
+            RequestDispatcher dispatcher) {
         this.config = config;
         this.inbox = inbox;
         this.scheduler = scheduler;
         this.snapshotExecutor = snapshotExecutor;
         this.peers = peers;
-        this.unary = unary;
+        this.dispatcher = dispatcher;
     }
 
     public ServerServiceDefinition definition() {
         ServerServiceDefinition.Builder service = ServerServiceDefinition.builder(RaftServiceMethods.SERVICE);
-        service.addMethod(RaftServiceMethods.SEND_MESSAGE.server, unary.anySize(this::sendMessage));
+        service.addMethod(RaftServiceMethods.SEND_MESSAGE.server, dispatcher.anySize(this::sendMessage));
         RaftServiceHandler handler = config.raftServiceHandler;
         if (handler != null) {
             add(service, RaftServiceMethods.REQUEST_ID, handler::requestId);
@@ -81,7 +83,7 @@ public final class RaftService {
 
     private <Q, R> void add(
             ServerServiceDefinition.Builder service, RaftServiceMethods.Typed<Q, R> typed, Request<Q, R> request) {
-        service.addMethod(typed.method().server, unary.method((bytes, connection, reply) -> {
+        service.addMethod(typed.method().server, dispatcher.method((bytes, connection, reply) -> {
             Q decoded = typed.request().decode(bytes);
             Verdict verdict = config.admission.admitCall(0, connection);
             if (!verdict.isAccepted()) {
@@ -108,13 +110,13 @@ public final class RaftService {
     private void sendMessage(byte[] bytes, Connection connection, RequestDispatcher.Reply reply) throws CodecException {
         if (config.dialect != Dialect.RAFT_RS) {
             reply.refused(Status.FAILED_PRECONDITION.withDescription(
-                    "the dialect of this cluster is " + config.dialect + ", it does not take raftify's messages"));
+                    "the dialect of this cluster is " + config.dialect + ", it does not accept raftify's messages"));
             return;
         }
         Message message = RaftRsCodec.INSTANCE.messages().decode(bytes);
-        Status fault = faultOf(message, connection);
+        Status fault = validate(message, connection);
         if (fault == null) {
-            fault = faultOfSize(message, bytes.length);
+            fault = validateSize(message, bytes.length);
         }
         if (fault != null) {
             reply.refused(fault);
@@ -124,13 +126,13 @@ public final class RaftService {
             return;
         }
         if (message.type() == MessageType.INSTALL_SNAPSHOT) {
-            beginToStore((Message.InstallSnapshot) message, reply);
+            storeAsync((Message.InstallSnapshot) message, reply);
         } else {
-            handIn(message, reply, retries());
+            deliver(message, reply, retries());
         }
     }
 
-    private @Nullable Status faultOf(Message message, Connection connection) {
+    private @Nullable Status validate(Message message, Connection connection) {
         if (!inbox.isStarted()) {
             return Status.UNAVAILABLE.withDescription(Statuses.STARTING);
         }
@@ -152,11 +154,11 @@ public final class RaftService {
                 if (entry.type() == EntryType.NORMAL && !entry.isEmpty() && !numbered) {
                     return Status.INVALID_ARGUMENT.withDescription(
                             "Message.entries: a command's context must be its proposer's number, of 8 bytes: nodes of"
-                                    + " raftify end when they apply one without");
+                                    + " raftify crash when they apply a command without it");
                 }
             }
         }
-        Verdict removed = peers.removedVerdictOf(message.from());
+        Verdict removed = peers.checkNotRemoved(message.from());
         if (!removed.isAccepted()) {
             return Status.FAILED_PRECONDITION.withDescription(removed.text());
         }
@@ -164,12 +166,12 @@ public final class RaftService {
         return verdict.isAccepted() ? null : Status.PERMISSION_DENIED.withDescription(verdict.text());
     }
 
-    private @Nullable Status faultOfSize(Message message, int sizeBytes) {
-        int most = config.maxSnapshotMessageBytes;
+    private @Nullable Status validateSize(Message message, int sizeBytes) {
+        int limit = config.maxSnapshotMessageBytes;
         int dataBytes = message.snapshot().data().length();
-        if (dataBytes > most) {
+        if (dataBytes > limit) {
             return Status.RESOURCE_EXHAUSTED.withDescription("Message.snapshot: its " + dataBytes
-                    + " bytes of data are more than maxSnapshotMessageBytes, " + most);
+                    + " bytes of data are more than maxSnapshotMessageBytes, " + limit);
         }
         if (sizeBytes - dataBytes > config.maxFrameBytes) {
             return Status.RESOURCE_EXHAUSTED.withDescription(
@@ -178,7 +180,7 @@ public final class RaftService {
         return null;
     }
 
-    private void beginToStore(Message.InstallSnapshot message, RequestDispatcher.Reply reply) {
+    private void storeAsync(Message.InstallSnapshot message, RequestDispatcher.Reply reply) {
         if (storing.incrementAndGet() > config.maxIncomingSnapshots) {
             storing.decrementAndGet();
             reply.refused(Status.RESOURCE_EXHAUSTED.withDescription(
@@ -204,12 +206,16 @@ public final class RaftService {
             config.listener.storageFailed(e);
             return;
         } catch (IOException e) {
-            // No room, perhaps. It costs this snapshot and not the node: nothing has been promised.
-            LOG.error("snapshot {} from {}: it could not be stored", snapshot.index(), Logs.node(message.from()), e);
-            reply.failed(Status.INTERNAL.withDescription("it could not be stored: " + e));
+            // The disk may be full. Nothing has been acknowledged, so only this transfer fails, not the node.
+            LOG.error(
+                    "snapshot {} from {}: the snapshot could not be stored",
+                    snapshot.index(),
+                    Logs.node(message.from()),
+                    e);
+            reply.failed(Status.INTERNAL.withDescription("the snapshot could not be stored: " + e));
             return;
         }
-        handIn(
+        deliver(
                 new Message.InstallSnapshot(
                         message.from(), message.to(), message.term(), Snapshot.of(snapshot.metadata())),
                 reply,
@@ -220,19 +226,19 @@ public final class RaftService {
         return config.silenceTimeout.toMillis() / OFFER_RETRY_MILLIS;
     }
 
-    /** Offers until there is room, or until the sender has lost patience. */
-    private void handIn(Message message, RequestDispatcher.Reply reply, long retriesLeft) {
+    /** Offers a message to the node, and retries while its queue is full, until the sender would have timed out. */
+    private void deliver(Message message, RequestDispatcher.Reply reply, long retriesLeft) {
         try {
             if (inbox.offer(message)) {
                 reply.done(Payload.EMPTY);
             } else if (retriesLeft > 0 && !inbox.isClosed()) {
-                scheduler.later(() -> handIn(message, reply, retriesLeft - 1), OFFER_RETRY_MILLIS);
+                scheduler.later(() -> deliver(message, reply, retriesLeft - 1), OFFER_RETRY_MILLIS);
             } else {
                 reply.refused(Status.RESOURCE_EXHAUSTED.withDescription("the node's queue is full"));
             }
         } catch (RuntimeException e) {
-            LOG.error("the node failed on a message from {}", Logs.node(message.from()), e);
-            reply.failed(Status.INTERNAL.withDescription("the node failed on it: " + e));
+            LOG.error("the node failed to process a message from {}", Logs.node(message.from()), e);
+            reply.failed(Status.INTERNAL.withDescription("the node failed to process the request: " + e));
         }
     }
 }

@@ -35,10 +35,12 @@ public final class RaftServiceMethods {
             typed("DebugNode", Empty.CODEC, DebugNodeResponse.CODEC);
     public static final Typed<Empty, Empty> CREATE_SNAPSHOT = typed("CreateSnapshot", Empty.CODEC, Empty.CODEC);
 
-    /** A message between nodes; the transport itself takes it. */
+    /** Carries one Raft message. The transport handles it itself. */
     public static final GrpcMethods.Method SEND_MESSAGE = unary("SendMessage");
 
-    /** The same, with the same bytes, as a stream of one message: of streams alone gRPC tells when they may be written. */
+    /**
+     * {@link #SEND_MESSAGE} declared as a stream: the bytes are the same, but gRPC reports readiness only for streams.
+     */
     static final GrpcMethods.Method SEND_WHEN_READY =
             new GrpcMethods.Method(SERVICE, "SendMessage", MethodDescriptor.MethodType.CLIENT_STREAMING);
 

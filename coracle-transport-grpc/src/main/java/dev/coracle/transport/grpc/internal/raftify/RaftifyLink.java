@@ -18,13 +18,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way to a node that speaks raftify's service: one call a message, the next one when the last is answered, which
- * keeps their order. Snapshots go beside it.
+ * The link to a peer that speaks raftify's protocol. Each message is one unary call, started after the previous one is
+ * acknowledged, which preserves their order. Snapshots are sent separately.
  */
 public final class RaftifyLink extends PeerLink {
     private final Dialer dialer;
     private boolean connected;
-    private @Nullable Sending current;
+    private @Nullable PendingSend current;
 
     public RaftifyLink(GrpcSettings config, Inbox inbox, Scheduler scheduler, Dialer dialer, long peer) {
         super(config, inbox, scheduler, peer);
@@ -41,10 +41,10 @@ public final class RaftifyLink extends PeerLink {
     protected void disconnect(String reason) {
         connected = false;
         if (current != null) {
-            Sending sending = current;
+            PendingSend pending = current;
             current = null;
-            sending.call.cancel(reason, null);
-            release(sending.queued);
+            pending.call.cancel(reason, null);
+            release(pending.queued);
         }
     }
 
@@ -78,26 +78,26 @@ public final class RaftifyLink extends PeerLink {
         ClientCall<Payload, byte[]> call = channel.newCall(
                 RaftServiceMethods.SEND_MESSAGE.client,
                 CallOptions.DEFAULT.withExecutor(Runnable::run).withDeadlineAfter(timeoutNanos, TimeUnit.NANOSECONDS));
-        Sending sending = new Sending(target, channel, call, next);
-        current = sending;
-        call.start(sending, new Metadata());
+        PendingSend pending = new PendingSend(target, channel, call, next);
+        current = pending;
+        call.start(pending, new Metadata());
         call.request(2);
         call.sendMessage(Payload.of(messageCodec, Objects.requireNonNull(next.message())));
         call.halfClose();
     }
 
-    private void onClose(Sending sending, Status status) {
+    private void onClose(PendingSend pending, Status status) {
         if (!status.isOk()) {
-            dialer.discard(sending.target, sending.channel);
+            dialer.discard(pending.target, pending.channel);
         }
-        if (sending != current) {
+        if (pending != current) {
             return;
         }
         current = null;
-        release(sending.queued);
+        release(pending.queued);
         if (status.isOk()) {
-            arrived();
-            healthy();
+            markConnected();
+            markHealthy();
             pump();
             if (current == null) {
                 caughtUp();
@@ -108,14 +108,14 @@ public final class RaftifyLink extends PeerLink {
         }
     }
 
-    /** One message on its way. */
-    private final class Sending extends ClientCall.Listener<byte[]> {
+    /** A message that waits for its acknowledgement. */
+    private final class PendingSend extends ClientCall.Listener<byte[]> {
         final String target;
         final ManagedChannel channel;
         final ClientCall<Payload, byte[]> call;
         final Queued queued;
 
-        Sending(String target, ManagedChannel channel, ClientCall<Payload, byte[]> call, Queued queued) {
+        PendingSend(String target, ManagedChannel channel, ClientCall<Payload, byte[]> call, Queued queued) {
             this.target = target;
             this.channel = channel;
             this.call = call;

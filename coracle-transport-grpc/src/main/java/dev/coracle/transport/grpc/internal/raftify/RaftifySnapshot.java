@@ -20,12 +20,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A snapshot on its way to a node that speaks raftify's service, as one message. It is read from the store straight into
- * the buffers of the connection, which has all of it in direct memory until it has left.
+ * Sends a snapshot as a single message to a peer that speaks raftify's protocol. The data is read from the store
+ * straight into the connection's buffers, so all of it is in direct memory until it has been sent.
  */
 public final class RaftifySnapshot extends OutgoingSnapshot {
-    /** The slowest connection that is waited for, beside the time that the receiver may need. */
-    private static final long LEAST_BYTES_PER_SECOND = 64 << 10;
+    /** The slowest transfer rate that the deadline allows for, in addition to the receiver's processing time. */
+    private static final long MIN_BYTES_PER_SECOND = 64 << 10;
 
     private final Dialer dialer;
     private volatile @Nullable ClientCall<Payload, byte[]> call;
@@ -42,13 +42,13 @@ public final class RaftifySnapshot extends OutgoingSnapshot {
 
     @Override
     protected void send(SnapshotStore.Source from, String target) {
-        int most = config.maxSnapshotMessageBytes;
-        if (from.size() > most) {
-            end("its " + from.size() + " bytes of data are more than maxSnapshotMessageBytes, " + most);
+        int maxBytes = config.maxSnapshotMessageBytes;
+        if (from.size() > maxBytes) {
+            end("its " + from.size() + " bytes of data are more than maxSnapshotMessageBytes, " + maxBytes);
             return;
         }
         Runnable begin = () -> resources.disk().execute(() -> sendNow(from, target));
-        if (resources.throttle().pass(from.size(), begin)) {
+        if (resources.throttle().acquire(from.size(), begin)) {
             sendNow(from, target);
         }
     }
@@ -57,11 +57,11 @@ public final class RaftifySnapshot extends OutgoingSnapshot {
         ManagedChannel channel = dialer.openChannel(target);
         ClientCall<Payload, byte[]> newCall = channel.newCall(
                 RaftServiceMethods.SEND_WHEN_READY.client, CallOptions.DEFAULT.withExecutor(resources.disk()));
-        Sending sending = new Sending(from, target, channel, newCall);
+        Attempt attempt = new Attempt(from, target, channel, newCall);
         call = newCall;
-        newCall.start(sending, new Metadata());
+        newCall.start(attempt, new Metadata());
         newCall.request(2);
-        String reason = trouble();
+        String reason = cancelReason();
         if (reason != null) {
             newCall.cancel(reason, null);
         }
@@ -76,29 +76,29 @@ public final class RaftifySnapshot extends OutgoingSnapshot {
     }
 
     /**
-     * The call. Its message is written once there is a connection: what gRPC keeps until then it writes itself, and if the
-     * data cannot be read then, the call never ends.
+     * Writes the message only once the call is connected. An earlier message would be serialised later by gRPC itself,
+     * and a read error at that point would leave the call hanging.
      */
-    private final class Sending extends ClientCall.Listener<byte[]> {
+    private final class Attempt extends ClientCall.Listener<byte[]> {
         private final SnapshotPayload payload;
         private final String target;
         private final ManagedChannel channel;
         private final ClientCall<Payload, byte[]> call;
-        private final ScheduledFuture<?> limit;
+        private final ScheduledFuture<?> deadline;
         private boolean sent;
 
-        Sending(SnapshotStore.Source source, String target, ManagedChannel channel, ClientCall<Payload, byte[]> call) {
+        Attempt(SnapshotStore.Source source, String target, ManagedChannel channel, ClientCall<Payload, byte[]> call) {
             this.payload = new SnapshotPayload(config.dialect.codec(), message, source);
             this.target = target;
             this.channel = channel;
             this.call = call;
             long millis = config.snapshotStallTimeout.toMillis()
-                    + TimeUnit.SECONDS.toMillis(source.size() / LEAST_BYTES_PER_SECOND);
-            limit = resources.scheduler().schedule(() -> expire(millis), millis);
+                    + TimeUnit.SECONDS.toMillis(source.size() / MIN_BYTES_PER_SECOND);
+            deadline = resources.scheduler().schedule(() -> expire(millis), millis);
         }
 
         private void expire(long millis) {
-            end(target + ": no answer within " + millis + " ms");
+            end(target + ": no reply within " + millis + " ms");
             channel.shutdownNow();
         }
 
@@ -113,16 +113,16 @@ public final class RaftifySnapshot extends OutgoingSnapshot {
 
         @Override
         public void onClose(Status status, Metadata trailers) {
-            limit.cancel(false);
+            deadline.cancel(false);
             channel.shutdown();
-            String reason = trouble();
+            String reason = cancelReason();
             IOException unreadable = payload.failure();
             if (status.isOk()) {
                 end(null);
             } else if (reason != null) {
                 end(reason);
             } else if (unreadable != null) {
-                end("it could not be read: " + unreadable);
+                end("the snapshot could not be read: " + unreadable);
             } else {
                 end(target + ": " + Statuses.text(status));
             }

@@ -12,8 +12,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A message that brings a snapshot's data with it, as raftify's nodes want it. The data is read when it is written, a
- * block at a time:
+ * A Raft message with the snapshot's data inline, as raftify expects it. The data is read block by block while the
+ * message is written:
  *
  * <pre>
  *   the message's other fields | 9: snapshot, its length | 1: data, its length | the data | 2: metadata
@@ -24,13 +24,13 @@ final class SnapshotPayload implements Payload {
     private static final int DATA_FIELD = 1;
     private static final int BLOCK_BYTES = 64 << 10;
 
-    private final byte[] before;
+    private final byte[] leadingFields;
     private final byte[] metadata;
     private final SnapshotStore.Source source;
     private final int dataSize;
     private volatile @Nullable IOException failure;
 
-    /** @param message without data */
+    /** @param message the message without the snapshot's data */
     SnapshotPayload(MessageCodec codec, Message.InstallSnapshot message, SnapshotStore.Source source) {
         this.source = source;
         dataSize = Math.toIntExact(source.size());
@@ -40,13 +40,13 @@ final class SnapshotPayload implements Payload {
         int snapshotSize = CodedOutputStream.computeTagSize(SNAPSHOT_FIELD)
                 + CodedOutputStream.computeUInt32SizeNoTag(metadata.length)
                 + metadata.length;
-        before = Arrays.copyOf(whole, whole.length - snapshotSize);
+        leadingFields = Arrays.copyOf(whole, whole.length - snapshotSize);
     }
 
     @Override
     public int size() {
         int snapshotSize = snapshotSize();
-        return before.length
+        return leadingFields.length
                 + CodedOutputStream.computeTagSize(SNAPSHOT_FIELD)
                 + CodedOutputStream.computeUInt32SizeNoTag(snapshotSize)
                 + snapshotSize;
@@ -63,7 +63,7 @@ final class SnapshotPayload implements Payload {
 
     @Override
     public void writeTo(CodedOutputStream out) throws IOException {
-        out.writeRawBytes(before);
+        out.writeRawBytes(leadingFields);
         out.writeTag(SNAPSHOT_FIELD, WireFormat.WIRETYPE_LENGTH_DELIMITED);
         out.writeUInt32NoTag(snapshotSize());
         if (dataSize > 0) {
@@ -79,7 +79,7 @@ final class SnapshotPayload implements Payload {
         out.writeRawBytes(metadata);
     }
 
-    /** Why the data could not be written, which gRPC does not tell; null if it was, or nobody tried. */
+    /** The error that occurred while copying the data, which gRPC does not report; null if there was none. */
     @Nullable
     IOException failure() {
         return failure;
@@ -92,13 +92,14 @@ final class SnapshotPayload implements Payload {
         while (left > 0) {
             int count = data.readNBytes(block, 0, Math.min(left, block.length));
             if (count == 0) {
-                throw new IOException("it says that it has " + dataSize + " bytes of data, and has " + left + " less");
+                throw new IOException(
+                        "the snapshot declares " + dataSize + " bytes of data, but has " + left + " fewer");
             }
             out.writeRawBytes(block, 0, count);
             left -= count;
         }
         if (data.read() >= 0) {
-            throw new IOException("it says that it has " + dataSize + " bytes of data, and has more");
+            throw new IOException("the snapshot declares " + dataSize + " bytes of data, but has more");
         }
     }
 }

@@ -46,14 +46,14 @@ import org.jspecify.annotations.Nullable;
 /** The listening side of a transport: puts all services on one port, over gRPC and over frames. */
 public final class TransportServer {
     private static final long IDLE_SECONDS = 300;
-    private static final int MOST_METADATA_BYTES = 16 << 10;
+    private static final int MAX_METADATA_BYTES = 16 << 10;
     private static final int MIN_QUEUED_CALLS = 100;
 
     private final GrpcSettings config;
     private final NetworkThreads threads;
     private final Executor snapshotExecutor;
     private final IncomingSnapshots snapshots;
-    private final AcceptedConnections visitors;
+    private final AcceptedConnections connections;
     private final Server server;
 
     public TransportServer(
@@ -72,19 +72,19 @@ public final class TransportServer {
         FrameTls tls = FrameTls.of(config.serverCredentials);
         boolean encrypted = !(config.serverCredentials instanceof InsecureServerCredentials);
         // Under TLS, frames need credentials whose certificates can be read.
-        boolean takesFrames = config.dialect == Dialect.NATIVE && (tls != null || !encrypted);
+        boolean acceptsFrames = config.dialect == Dialect.NATIVE && (tls != null || !encrypted);
 
-        RequestDispatcher unary = new RequestDispatcher(
-                config.maxCalls, config.maxFrameBytes, config.maxFrameBytes - Batch.OVERHEAD_BYTES, takesFrames);
+        RequestDispatcher dispatcher = new RequestDispatcher(
+                config.maxCalls, config.maxFrameBytes, config.maxFrameBytes - Batch.OVERHEAD_BYTES, acceptsFrames);
         CallService calls = new CallService(config.clusterId, config.admission, config.callHandler);
         FramedService messages = new FramedService(
                 FrameConnection.PREFACE,
                 config.maxFrameBytes,
-                call -> new InboundStream(config, inbox, scheduler, admission, takesFrames, streams, call).begin());
+                call -> new InboundStream(config, inbox, scheduler, admission, acceptsFrames, streams, call).begin());
         FramedService requests = new FramedService(
                 FrameConnection.CALLS,
-                CallBatcher.mostFrameBytes(config.maxFrameBytes),
-                call -> new IncomingCallStream(scheduler, threads, unary, calls, call));
+                CallBatcher.frameLimit(config.maxFrameBytes),
+                call -> new IncomingCallStream(scheduler, threads, dispatcher, calls, call));
         FramedService chunks = new FramedService(
                 FrameConnection.SNAPSHOT,
                 config.maxFrameBytes,
@@ -97,19 +97,19 @@ public final class TransportServer {
                 .addMethod(
                         GrpcMethods.SNAPSHOT.server,
                         (call, headers) -> chunks.handler().apply(call))
-                .addMethod(GrpcMethods.CALL.server, unary.method(calls))
+                .addMethod(GrpcMethods.CALL.server, dispatcher.method(calls))
                 .build();
-        RaftService raftService = new RaftService(config, inbox, scheduler, snapshotExecutor, admission, unary);
+        RaftService raftService = new RaftService(config, inbox, scheduler, snapshotExecutor, admission, dispatcher);
 
-        visitors = new AcceptedConnections(
-                config.maxIncomingConnections, config.answerBudget, scheduler, threads.handlers);
-        List<FramedService> framed = takesFrames ? List.of(messages, requests, chunks) : List.of();
+        connections =
+                new AcceptedConnections(config.maxIncomingConnections, config.replyBudget, scheduler, threads.handlers);
+        List<FramedService> framed = acceptsFrames ? List.of(messages, requests, chunks) : List.of();
         ProtocolDetector detector = new ProtocolDetector(
-                threads.eventLoops, config.handshakeTimeout, inbox::isClosed, tls, visitors, encrypted, framed);
+                threads.eventLoops, config.handshakeTimeout, inbox::isClosed, tls, connections, encrypted, framed);
         try {
             server = newServer(address, detector, List.of(peerService, raftService.definition()));
         } catch (RuntimeException e) {
-            visitors.close();
+            connections.close();
             throw e;
         }
     }
@@ -120,18 +120,18 @@ public final class TransportServer {
                 .channelFactory(detector::newServerChannel)
                 .bossEventLoopGroup(threads.eventLoops)
                 .workerEventLoopGroup(threads.eventLoops)
-                .addTransportFilter(visitors)
+                .addTransportFilter(connections)
                 .directExecutor()
                 .callExecutor(new ExecutorByMethod())
                 .addServices(services)
                 .maxInboundMessageSize(config.maxRequestBytes())
-                .maxInboundMetadataSize(MOST_METADATA_BYTES)
+                .maxInboundMetadataSize(MAX_METADATA_BYTES)
                 .maxConcurrentCallsPerConnection(config.maxCalls)
                 .handshakeTimeout(config.handshakeTimeout.toNanos(), TimeUnit.NANOSECONDS)
                 .maxConnectionIdle(IDLE_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTime(Dialer.KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTimeout(Dialer.KEEP_ALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                // Less than what callers keep to, whose timers are not ours.
+                // Half the callers' interval, to allow for the inaccuracy of their timers.
                 .permitKeepAliveTime(Dialer.KEEP_ALIVE_SECONDS / 2, TimeUnit.SECONDS)
                 .permitKeepAliveWithoutCalls(true);
         if (config.dialect == Dialect.RAFT_RS) {
@@ -150,7 +150,7 @@ public final class TransportServer {
         }
     }
 
-    /** What the system said, which gRPC wraps. */
+    /** The operating system's error message, which gRPC wraps. */
     private static String reason(IOException failure) {
         Throwable root = failure;
         while (root.getCause() != null) {
@@ -181,10 +181,10 @@ public final class TransportServer {
 
     /** Closes the sockets that are still open after all threads have ended. */
     public void closeSockets() {
-        visitors.close();
+        connections.close();
     }
 
-    /** Streams of messages stay on the network's threads, where nothing blocks; all else gets threads of its own. */
+    /** Runs message streams, which never block, on the event loops, and all other methods on thread pools. */
     private final class ExecutorByMethod implements ServerCallExecutorSupplier {
         @Override
         public <Q, R> @Nullable Executor getExecutor(ServerCall<Q, R> call, Metadata metadata) {
@@ -198,7 +198,7 @@ public final class TransportServer {
             if (method.equals(RaftServiceMethods.SEND_MESSAGE.server.getFullMethodName())) {
                 return threads.control;
             }
-            // Calls are counted only once they have a thread: behind blocked handlers the queue would grow without end.
+            // Calls are counted only once they run, so blocked handlers would let the queue grow without bound.
             if (threads.handlers.getQueue().size() > Math.max(config.maxCalls, MIN_QUEUED_CALLS)) {
                 metadata.put(RequestDispatcher.BUSY, "1");
                 return Runnable::run;

@@ -25,20 +25,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What has arrived of a snapshot, over one connection or over several, one after the other. While there is none, it is
- * kept for a while for its sender to go on; then it is gone. Once it is complete, proven by its checksum and durable, its
- * message is handed in, and only then is the sender told.
+ * A snapshot being received, over one connection or several in succession. Between connections the partial data is kept
+ * until the resume timeout. When the data is complete, verified by its checksum and durable, the message is delivered
+ * to the node. Only then does the sender get its acknowledgement.
  *
- * <p>The lock is held while the disk works, so that of two connections for the same snapshot only the newer one writes.
+ * <p>The lock is held during disk access, so that only the newer of two connections for the same snapshot writes.
  */
 final class IncomingSnapshot {
     private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
     private static final int OFFER_RETRY_MILLIS = 5;
 
     private enum Stage {
-        ARRIVING,
+        RECEIVING,
         STORED,
-        HANDED_IN,
+        DELIVERED,
         DROPPED
     }
 
@@ -55,13 +55,13 @@ final class IncomingSnapshot {
     private SnapshotStore.@Nullable Sink sink;
     private long heldBytes;
     private long term;
-    private volatile Stage stage = Stage.ARRIVING;
-    private @Nullable ScheduledFuture<?> patience;
+    private volatile Stage stage = Stage.RECEIVING;
+    private @Nullable ScheduledFuture<?> resumeTimer;
 
-    /** The connection that it arrives on. */
+    /** The current connection, or null between connections. */
     private volatile @Nullable SnapshotReceiver source;
 
-    /** @param onEnd called once when nothing of it is kept here any more; it must not call back */
+    /** @param onEnd called once, when the transfer is dropped; it must not call back into this object */
     IncomingSnapshot(
             GrpcSettings config,
             Inbox inbox,
@@ -86,70 +86,79 @@ final class IncomingSnapshot {
         return metadata.index();
     }
 
-    /** Tells whether this is the snapshot that somebody wants to send, so that he may go on with it. */
-    boolean isOf(SnapshotHead head) {
+    /** Whether a head announces this same snapshot from the same sender, so that the transfer can resume. */
+    boolean matches(SnapshotHead head) {
         return sender == head.handshake().node()
                 && incarnation == head.handshake().incarnation()
                 && metadata.equals(head.message().snapshot().metadata())
                 && sizeBytes == head.sizeBytes();
     }
 
-    /** Tells whether it waits for its sender to go on. */
+    /** Whether the transfer is waiting for the sender to reconnect. */
     boolean isWaiting() {
         return source == null && stage != Stage.STORED;
     }
 
-    /** Tells whether something of it is missing. */
+    /** Whether data is still missing. */
     boolean isIncomplete() {
-        return stage == Stage.ARRIVING;
+        return stage == Stage.RECEIVING;
     }
 
     /**
-     * Goes on with another connection, which replaces the one before.
+     * Continues on a new connection, which replaces the previous one.
      *
-     * @return what there is already; null if it was given up meanwhile
+     * @return the reply that states the progress so far, or null if the transfer has been dropped
      */
     synchronized @Nullable SnapshotReply attach(SnapshotReceiver newSource, SnapshotHead head) throws StorageException {
         if (stage == Stage.DROPPED) {
             return null;
         }
-        stopWaiting();
-        SnapshotReceiver before = source;
+        cancelResumeTimer();
+        SnapshotReceiver previous = source;
         source = newSource;
-        if (before != null) {
-            before.fail(Status.ABORTED.withDescription("its sender goes on with another connection"));
+        if (previous != null) {
+            previous.fail(Status.ABORTED.withDescription("the sender resumed on another connection"));
         }
         term = head.message().term();
-        if (stage == Stage.ARRIVING && sink == null) {
+        if (stage == Stage.RECEIVING && sink == null) {
             sink = config.snapshots.create(config.group, metadata);
         }
         if (heldBytes > 0) {
-            LOG.info("snapshot {} from {}: {} of {} bytes are here", index(), Logs.node(sender), heldBytes, sizeBytes);
+            LOG.info(
+                    "snapshot {} from {}: {} of {} bytes were received",
+                    index(),
+                    Logs.node(sender),
+                    heldBytes,
+                    sizeBytes);
         }
-        return answer();
+        return reply();
     }
 
-    private SnapshotReply answer() {
+    private SnapshotReply reply() {
         return new SnapshotReply(
                 new HandshakeReply(Verdict.ACCEPTED, config.incarnation), heldBytes, checksum.getValue());
     }
 
     /**
-     * Takes a piece.
+     * Appends a chunk.
      *
-     * @return whether all is here and durable, so that it is to be handed in
-     * @throws StatusException if it is not what was announced; nothing of it is kept then
+     * @return true if the snapshot is complete and durable, and so ready for {@link #deliver}
+     * @throws StatusException if the data contradicts the announcement, which drops the transfer, or if the connection
+     *     is no longer the current one
      */
-    synchronized boolean take(SnapshotReceiver from, SnapshotChunk chunk)
+    synchronized boolean append(SnapshotReceiver from, SnapshotChunk chunk)
             throws StatusException, StorageException, IOException {
         if (from != source || stage == Stage.DROPPED) {
-            throw Status.ABORTED.withDescription("it was given up here").asException();
+            throw Status.ABORTED
+                    .withDescription("the receiver abandoned the transfer")
+                    .asException();
         }
-        if (chunk.position() == 0 && heldBytes > 0 && stage == Stage.ARRIVING) {
-            beginAnew();
+        if (chunk.position() == 0 && heldBytes > 0 && stage == Stage.RECEIVING) {
+            restart();
         }
         if (chunk.position() != heldBytes) {
-            throw damaged("SnapshotChunk.position: " + chunk.position() + ", but " + heldBytes + " bytes are here");
+            throw damaged(
+                    "SnapshotChunk.position: " + chunk.position() + ", but " + heldBytes + " bytes were received");
         }
         if (chunk.end()) {
             return complete(chunk.checksum());
@@ -167,20 +176,20 @@ final class IncomingSnapshot {
         return false;
     }
 
-    private void beginAnew() throws StorageException {
+    private void restart() throws StorageException {
         closeSink();
         checksum.reset();
         heldBytes = 0;
         sink = config.snapshots.create(config.group, metadata);
     }
 
-    private boolean complete(long stated) throws StatusException, StorageException, IOException {
+    private boolean complete(long expectedChecksum) throws StatusException, StorageException, IOException {
         if (heldBytes != sizeBytes) {
             throw damaged("SnapshotHead.size_bytes: " + sizeBytes + ", but " + heldBytes + " bytes arrived");
         }
-        if (checksum.getValue() != stated) {
-            throw damaged("SnapshotChunk.checksum: " + Long.toHexString(stated) + " is not that of the data, "
-                    + Long.toHexString(checksum.getValue()));
+        if (checksum.getValue() != expectedChecksum) {
+            throw damaged("SnapshotChunk.checksum: " + Long.toHexString(expectedChecksum)
+                    + " does not match the data's checksum " + Long.toHexString(checksum.getValue()));
         }
         SnapshotStore.Sink open = sink;
         if (open != null) {
@@ -197,18 +206,18 @@ final class IncomingSnapshot {
         return Status.DATA_LOSS.withDescription(text).asException();
     }
 
-    /** Hands in the message of a stored snapshot as soon as the node takes it, and tells the sender. */
-    void handIn() {
+    /** Delivers a stored snapshot's message, retrying until the node accepts it, and then acknowledges it. */
+    void deliver() {
         if (stage == Stage.STORED) {
             try {
-                // The data was stored beside the message, whatever the sender left in it.
+                // The data is in the store. Any data that the sender left inside the message is ignored.
                 if (!inbox.offer(new Message.InstallSnapshot(sender, config.id, term(), Snapshot.of(metadata)))) {
-                    resources.scheduler().later(this::handIn, OFFER_RETRY_MILLIS);
+                    resources.scheduler().later(this::deliver, OFFER_RETRY_MILLIS);
                     return;
                 }
             } catch (RuntimeException e) {
-                LOG.error("the node failed on a snapshot from {}", Logs.node(sender), e);
-                dropAndTell(Status.INTERNAL.withDescription("the node failed on it: " + e));
+                LOG.error("the node failed to process a snapshot from {}", Logs.node(sender), e);
+                abort(Status.INTERNAL.withDescription("the node failed to process the request: " + e));
                 return;
             }
         }
@@ -216,11 +225,11 @@ final class IncomingSnapshot {
             if (stage == Stage.DROPPED) {
                 return;
             }
-            stage = Stage.HANDED_IN;
-            SnapshotReceiver asking = source;
-            if (asking != null) {
-                asking.answer(answer());
-            } else if (patience != null && patience.isDone()) {
+            stage = Stage.DELIVERED;
+            SnapshotReceiver receiver = source;
+            if (receiver != null) {
+                receiver.reply(reply());
+            } else if (resumeTimer != null && resumeTimer.isDone()) {
                 drop();
             }
         }
@@ -231,29 +240,31 @@ final class IncomingSnapshot {
     }
 
     /**
-     * A connection has ended.
+     * Handles the end of a connection.
      *
-     * @param told whether all that was said on it has left
+     * @param replySent whether all replies on the connection were sent
      */
-    synchronized void detach(SnapshotReceiver ended, boolean told) {
+    synchronized void detach(SnapshotReceiver ended, boolean replySent) {
         if (source != ended) {
             return;
         }
         source = null;
-        if (told && stage == Stage.HANDED_IN) {
+        if (replySent && stage == Stage.DELIVERED) {
             drop();
         } else if (stage != Stage.DROPPED) {
-            patience = resources
+            resumeTimer = resources
                     .scheduler()
-                    .schedule(() -> resources.disk().execute(this::giveUp), config.snapshotResumeTimeout.toMillis());
+                    .schedule(
+                            () -> resources.disk().execute(this::onResumeTimeout),
+                            config.snapshotResumeTimeout.toMillis());
         }
     }
 
-    private synchronized void giveUp() {
+    private synchronized void onResumeTimeout() {
         if (isWaiting() && stage != Stage.DROPPED) {
-            if (stage == Stage.ARRIVING) {
+            if (stage == Stage.RECEIVING) {
                 LOG.warn(
-                        "snapshot {} from {}: {} of {} bytes are dropped, as its sender did not go on within {} ms",
+                        "snapshot {} from {}: {} of {} bytes are dropped, because the sender did not resume within {} ms",
                         index(),
                         Logs.node(sender),
                         heldBytes,
@@ -264,20 +275,20 @@ final class IncomingSnapshot {
         }
     }
 
-    /** Gives it up, whoever sends it. */
-    void dropAndTell(Status reason) {
-        SnapshotReceiver asking = source;
+    /** Drops the transfer, and fails its current connection if there is one. */
+    void abort(Status reason) {
+        SnapshotReceiver receiver = source;
         drop();
-        if (asking != null) {
-            asking.fail(reason);
+        if (receiver != null) {
+            receiver.fail(reason);
         }
     }
 
-    /** Keeps nothing of it. */
+    /** Ends the transfer and discards any uncommitted data. */
     synchronized void drop() {
         if (stage != Stage.DROPPED) {
             stage = Stage.DROPPED;
-            stopWaiting();
+            cancelResumeTimer();
             closeSink();
             onEnd.accept(this);
         }
@@ -290,10 +301,10 @@ final class IncomingSnapshot {
         }
     }
 
-    private void stopWaiting() {
-        if (patience != null) {
-            patience.cancel(false);
-            patience = null;
+    private void cancelResumeTimer() {
+        if (resumeTimer != null) {
+            resumeTimer.cancel(false);
+            resumeTimer = null;
         }
     }
 }

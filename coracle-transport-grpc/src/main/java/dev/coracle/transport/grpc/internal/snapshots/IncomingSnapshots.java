@@ -14,19 +14,19 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The snapshots that arrive, or wait for their senders to go on: one of each sender, and no more than a limit. One that
- * waits makes room for a newer one, and for anyone if there is no room left.
+ * The snapshots being received or waiting to be resumed: at most one per sender, and a limited number in total. A
+ * waiting transfer is evicted by a snapshot that is at least as new, or by any snapshot when the limit is reached.
  */
 public final class IncomingSnapshots {
-    /** A connection to a snapshot, and what there was of it. */
-    record Begun(IncomingSnapshot snapshot, SnapshotReply held) {}
+    /** The transfer to which a connection was attached, and its progress at that time. */
+    record Attachment(IncomingSnapshot snapshot, SnapshotReply held) {}
 
     private final GrpcSettings config;
     private final Inbox inbox;
     private final TransferResources resources;
 
-    /** By sender, the longest known first. */
-    private final Map<Long, IncomingSnapshot> known = new LinkedHashMap<>();
+    /** In order of arrival. */
+    private final Map<Long, IncomingSnapshot> bySender = new LinkedHashMap<>();
 
     private boolean closed;
 
@@ -36,9 +36,9 @@ public final class IncomingSnapshots {
         this.resources = resources;
     }
 
-    /** Begins with the snapshot that a head announces, or goes on with it; null if too many others arrive. */
+    /** Starts or resumes the transfer that a head announces. Returns null at the limit, and after closing. */
     @Nullable
-    Begun begin(SnapshotHead head, SnapshotReceiver source) throws StorageException {
+    Attachment begin(SnapshotHead head, SnapshotReceiver source) throws StorageException {
         while (true) {
             IncomingSnapshot snapshot = findOrAdd(head);
             if (snapshot == null) {
@@ -49,14 +49,14 @@ public final class IncomingSnapshots {
                 SnapshotReply held = snapshot.attach(source, head);
                 done = true;
                 if (held != null) {
-                    return new Begun(snapshot, held);
+                    return new Attachment(snapshot, held);
                 }
             } finally {
                 if (!done) {
                     snapshot.drop();
                 }
             }
-            // It was given up in the meantime.
+            // The transfer was dropped concurrently, so retry.
         }
     }
 
@@ -64,50 +64,50 @@ public final class IncomingSnapshots {
         List<IncomingSnapshot> outdated;
         IncomingSnapshot added;
         synchronized (this) {
-            IncomingSnapshot same = known.get(head.handshake().node());
-            if (same != null && same.isOf(head)) {
+            IncomingSnapshot same = bySender.get(head.handshake().node());
+            if (same != null && same.matches(head)) {
                 return same;
             }
             outdated = outdatedBy(head);
-            if (closed || known.size() - outdated.size() >= config.maxIncomingSnapshots) {
+            if (closed || bySender.size() - outdated.size() >= config.maxIncomingSnapshots) {
                 return null;
             }
             outdated.forEach(this::remove);
             added = new IncomingSnapshot(config, inbox, resources, head, this::remove);
-            known.put(added.sender(), added);
+            bySender.put(added.sender(), added);
         }
         outdated.forEach(
-                one -> one.dropAndTell(Status.ABORTED.withDescription("another snapshot has taken its place")));
+                transfer -> transfer.abort(Status.ABORTED.withDescription("another snapshot replaced this one")));
         return added;
     }
 
     private List<IncomingSnapshot> outdatedBy(SnapshotHead head) {
         List<IncomingSnapshot> outdated = new ArrayList<>();
         List<IncomingSnapshot> others = new ArrayList<>();
-        for (IncomingSnapshot one : known.values()) {
-            if (one.sender() == head.handshake().node()) {
-                outdated.add(one);
-            } else if (one.isWaiting()) {
-                (one.index() <= head.message().snapshot().index() ? outdated : others).add(one);
+        for (IncomingSnapshot transfer : bySender.values()) {
+            if (transfer.sender() == head.handshake().node()) {
+                outdated.add(transfer);
+            } else if (transfer.isWaiting()) {
+                (transfer.index() <= head.message().snapshot().index() ? outdated : others).add(transfer);
             }
         }
-        if (outdated.isEmpty() && !others.isEmpty() && known.size() >= config.maxIncomingSnapshots) {
+        if (outdated.isEmpty() && !others.isEmpty() && bySender.size() >= config.maxIncomingSnapshots) {
             outdated.add(others.get(0));
         }
         return outdated;
     }
 
     private synchronized void remove(IncomingSnapshot snapshot) {
-        known.remove(snapshot.sender(), snapshot);
+        bySender.remove(snapshot.sender(), snapshot);
     }
 
-    /** Drops all, and begins no more. */
+    /** Drops all transfers and refuses new ones. */
     public void close() {
         List<IncomingSnapshot> all;
         synchronized (this) {
             closed = true;
-            all = List.copyOf(known.values());
+            all = List.copyOf(bySender.values());
         }
-        all.forEach(one -> one.dropAndTell(Status.UNAVAILABLE.withDescription(Statuses.CLOSING)));
+        all.forEach(transfer -> transfer.abort(Status.UNAVAILABLE.withDescription(Statuses.CLOSING)));
     }
 }

@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A snapshot on its way to another node, on connections of its own: heartbeats do not wait behind it. It stays open, and
- * so readable, until its end, which is reported exactly once.
+ * The transfer of a snapshot to a peer. It uses dedicated connections, so that it does not delay heartbeats. The
+ * snapshot stays open, and therefore readable, until the transfer ends. The result is reported exactly once.
  */
 public abstract class OutgoingSnapshot {
     private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
@@ -28,19 +28,15 @@ public abstract class OutgoingSnapshot {
 
     private SnapshotStore.@Nullable Source source;
 
-    /** Why it is broken off; the first reason counts. */
-    private @Nullable String trouble;
+    /** The reason of the first cancellation, or null. */
+    private @Nullable String cancelReason;
 
-    /** Whether nobody works for it: it waits for its turn, or to go on. */
+    /** Whether no attempt is running: the transfer is queued or waits for a retry. */
     private boolean idle = true;
 
     private boolean ended;
 
-    /**
-     * Prepares for sending.
-     *
-     * @param address where the receiver is to be found; asked at each attempt
-     */
+    /** @param address supplies the receiver's current address at each attempt */
     protected OutgoingSnapshot(
             GrpcSettings config,
             TransferResources resources,
@@ -48,7 +44,7 @@ public abstract class OutgoingSnapshot {
             Supplier<@Nullable String> address) {
         this.config = config;
         this.resources = resources;
-        // The data goes beside the message.
+        // The data is read from the store, not from the message.
         this.message = new Message.InstallSnapshot(
                 message.from(),
                 message.to(),
@@ -62,23 +58,23 @@ public abstract class OutgoingSnapshot {
         onEnd = callback;
     }
 
-    /** Sends over a fresh connection, on a thread that may wait for a disk. The end of the connection is told. */
+    /** Starts an attempt on a new connection, whose end must end or pause the transfer. May block on the disk. */
     protected abstract void send(SnapshotStore.Source from, String target);
 
-    /** Breaks off the connection; nothing happens if there is none. */
+    /** Cancels the current connection, if there is one. */
     protected abstract void disconnect(String reason);
 
-    /** Sends, first or again. */
+    /** Schedules the first attempt or a retry. */
     final void start() {
         resources.disk().execute(this::attempt);
     }
 
-    /** Breaks it off. Any thread may call. */
+    /** Cancels the transfer. Thread-safe. */
     final void cancel(String reason) {
         boolean atOnce;
         synchronized (this) {
-            if (trouble == null) {
-                trouble = reason;
+            if (cancelReason == null) {
+                cancelReason = reason;
             }
             atOnce = idle;
         }
@@ -89,9 +85,9 @@ public abstract class OutgoingSnapshot {
         }
     }
 
-    /** Why it is broken off, or null. */
-    protected final synchronized @Nullable String trouble() {
-        return trouble;
+    /** Why the transfer was cancelled, or null if it was not. */
+    protected final synchronized @Nullable String cancelReason() {
+        return cancelReason;
     }
 
     private void attempt() {
@@ -110,33 +106,33 @@ public abstract class OutgoingSnapshot {
             }
             String target = address.get();
             if (target == null) {
-                end("its address is not known");
-            } else if (trouble() != null) {
-                end(trouble());
+                end("the receiver's address is unknown");
+            } else if (cancelReason() != null) {
+                end(cancelReason());
             } else {
                 send(open, target);
             }
         } catch (StorageException e) {
-            end("it could not be opened: " + e.getMessage());
+            end("the snapshot could not be opened: " + e.getMessage());
         } catch (RuntimeException e) {
             LOG.error("snapshot {} to {}: failed", index(), peer(), e);
-            end("it failed: " + e);
+            end("the transfer failed: " + e);
         }
     }
 
-    /** Nobody works for it until {@link #start} is called again. */
-    final void rest() {
+    /** Marks the transfer as idle until {@link #start} is called again, or ends it if it was cancelled. */
+    final void pause() {
         String reason;
         synchronized (this) {
             idle = true;
-            reason = trouble;
+            reason = cancelReason;
         }
         if (reason != null) {
             end(reason);
         }
     }
 
-    /** It has ended; the first who says so counts. */
+    /** Ends the transfer, successfully if {@code failure} is null. Only the first call counts. */
     protected final void end(@Nullable String failure) {
         synchronized (this) {
             if (ended) {

@@ -11,7 +11,7 @@ import java.util.Map;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The snapshots on their way: one to each peer, and no more at once than a limit; further ones wait for their turn. */
+/** The outgoing transfers: at most one per peer. A limited number run at once, and the others are queued. */
 public final class OutgoingSnapshots {
     private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
 
@@ -47,10 +47,10 @@ public final class OutgoingSnapshots {
         if (starts) {
             snapshot.start();
         } else if (other != null) {
-            LOG.warn("snapshot {} to {}: another one is on its way", snapshot.index(), snapshot.peer());
+            LOG.warn("snapshot {} to {}: another transfer is in progress", snapshot.index(), snapshot.peer());
             if (other.message.term() < message.term()) {
-                // The receiver may refuse what a leader of the past sends; the next attempt finds the way free.
-                other.cancel("this node leads anew");
+                // The receiver may refuse a snapshot from an earlier term. Cancelling it lets the next attempt start.
+                other.cancel("this node is now the leader of a later term");
             }
             inbox.snapshotStatus(message.to(), true);
         }
@@ -73,7 +73,7 @@ public final class OutgoingSnapshots {
         }
     }
 
-    /** Breaks off the one to a peer, if there is one. */
+    /** Cancels the transfer to a peer, if there is one. */
     public void cancel(long peer, String reason) {
         OutgoingSnapshot snapshot;
         synchronized (this) {
@@ -84,7 +84,7 @@ public final class OutgoingSnapshots {
         }
     }
 
-    /** Breaks off all. */
+    /** Cancels all transfers. */
     public void cancelAll(String reason) {
         List<OutgoingSnapshot> all;
         synchronized (this) {

@@ -26,8 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A connection on which a snapshot arrives. Its data is written as it comes, one chunk at a time, on the threads that may
- * wait for a disk.
+ * The server side of one connection of a snapshot transfer. It appends each chunk to an {@link IncomingSnapshot} as it
+ * arrives, on the threads that may block on the disk.
  */
 public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
     private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
@@ -40,12 +40,12 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
     private final ServerCall<byte[], Payload> call;
     private final Watchdog watchdog;
 
-    /** Whether the end was said. What is said is said under the lock. */
+    /** Whether the call is closed. Replies and the final status are sent under the lock. */
     private volatile boolean ended;
 
-    private boolean begun;
+    private boolean headersSent;
 
-    // gRPC runs the callbacks one after the other; others only look.
+    // Written only by gRPC's callbacks, which run sequentially. Other threads only read it.
     private volatile @Nullable IncomingSnapshot snapshot;
 
     public SnapshotReceiver(
@@ -68,7 +68,7 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
                         "no progress for " + config.snapshotStallTimeout.toMillis() + " ms")));
     }
 
-    /** Waits for the head. */
+    /** Requests the first message, the {@link SnapshotHead}. */
     public SnapshotReceiver begin() {
         call.request(1);
         return this;
@@ -81,24 +81,24 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
         }
         watchdog.progressed();
         try {
-            IncomingSnapshot arriving = snapshot;
-            if (arriving == null) {
+            IncomingSnapshot transfer = snapshot;
+            if (transfer == null) {
                 open(new SnapshotHead.Format(config.messageCodec()).decode(frame));
             } else {
-                take(SnapshotChunk.CODEC.decode(frame), arriving);
+                append(SnapshotChunk.CODEC.decode(frame), transfer);
             }
         } catch (CodecException e) {
             fail(Status.INVALID_ARGUMENT.withDescription(e.getMessage()));
         } catch (StatusException e) {
             fail(e.getStatus());
         } catch (IOException e) {
-            // No room, perhaps. It costs this snapshot and not the node: nothing has been promised.
-            giveUp(Status.INTERNAL.withDescription("it could not be stored: " + e));
+            // The disk may be full. Nothing has been acknowledged, so only this transfer fails, not the node.
+            abort(Status.INTERNAL.withDescription("the snapshot could not be stored: " + e));
         } catch (StorageException e) {
-            giveUp(Status.INTERNAL.withDescription("it could not be stored: " + e.getMessage()));
+            abort(Status.INTERNAL.withDescription("the snapshot could not be stored: " + e.getMessage()));
             config.listener.storageFailed(e);
         } catch (RuntimeException e) {
-            giveUp(Status.INTERNAL.withDescription("it could not be stored: " + e));
+            abort(Status.INTERNAL.withDescription("the snapshot could not be stored: " + e));
             config.listener.storageFailed(new StorageException("a snapshot from a peer could not be stored", e));
         }
     }
@@ -108,28 +108,28 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
             fail(Status.UNAVAILABLE.withDescription(Statuses.STARTING));
             return;
         }
-        Verdict verdict = admission.examine(newHead.handshake(), call.getAttributes());
+        Verdict verdict = admission.checkHandshake(newHead.handshake(), call.getAttributes());
         if (!verdict.isAccepted()) {
-            answer(new SnapshotReply(new HandshakeReply(verdict, config.incarnation), 0, 0));
+            reply(new SnapshotReply(new HandshakeReply(verdict, config.incarnation), 0, 0));
             return;
         }
-        Status fault = faultOf(newHead);
+        Status fault = validate(newHead);
         if (fault != null) {
             fail(fault);
             return;
         }
-        IncomingSnapshots.Begun begin = snapshots.begin(newHead, this);
+        IncomingSnapshots.Attachment begin = snapshots.begin(newHead, this);
         if (begin == null) {
             fail(Status.RESOURCE_EXHAUSTED.withDescription(
                     "more than " + config.maxIncomingSnapshots + " snapshots are arriving"));
             return;
         }
         snapshot = begin.snapshot();
-        say(begin.held());
+        send(begin.held());
         call.request(1);
     }
 
-    private @Nullable Status faultOf(SnapshotHead newHead) {
+    private @Nullable Status validate(SnapshotHead newHead) {
         Message message = newHead.message();
         Status fault = inbox.fault(message, newHead.handshake().node());
         if (fault != null) {
@@ -142,43 +142,44 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
         return null;
     }
 
-    private void take(SnapshotChunk chunk, IncomingSnapshot of) throws StatusException, StorageException, IOException {
-        if (of.take(this, chunk)) {
+    private void append(SnapshotChunk chunk, IncomingSnapshot of)
+            throws StatusException, StorageException, IOException {
+        if (of.append(this, chunk)) {
             watchdog.stop();
-            of.handIn();
-        } else if (resources.throttle().pass(chunk.data().length(), this::next)) {
-            next();
+            of.deliver();
+        } else if (resources.throttle().acquire(chunk.data().length(), this::requestNextChunk)) {
+            requestNextChunk();
         }
     }
 
-    private void next() {
+    private void requestNextChunk() {
         watchdog.progressed();
         call.request(1);
     }
 
-    private synchronized void say(SnapshotReply held) {
+    private synchronized void send(SnapshotReply held) {
         if (!ended) {
-            if (!begun) {
-                begun = true;
+            if (!headersSent) {
+                headersSent = true;
                 call.sendHeaders(new Metadata());
             }
             call.sendMessage(Payload.of(SnapshotReply.CODEC, held));
         }
     }
 
-    /** Says the last word: a refusal, or that it is stored and the node has its message. */
-    synchronized void answer(SnapshotReply last) {
+    /** Sends the final reply: a refusal, or the acknowledgement that the snapshot is stored and delivered. */
+    synchronized void reply(SnapshotReply last) {
         if (!ended) {
-            say(last);
+            send(last);
             ended = true;
             call.close(Status.OK, new Metadata());
         }
     }
 
-    private void giveUp(Status status) {
-        IncomingSnapshot arriving = snapshot;
-        if (arriving != null) {
-            arriving.drop();
+    private void abort(Status status) {
+        IncomingSnapshot transfer = snapshot;
+        if (transfer != null) {
+            transfer.drop();
         }
         fail(status);
     }
@@ -186,12 +187,12 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
     synchronized void fail(Status status) {
         if (!ended) {
             ended = true;
-            IncomingSnapshot arriving = snapshot;
-            if (arriving != null) {
+            IncomingSnapshot transfer = snapshot;
+            if (transfer != null) {
                 LOG.warn(
                         "snapshot {} from {}: {}",
-                        arriving.index(),
-                        Logs.node(arriving.sender()),
+                        transfer.index(),
+                        Logs.node(transfer.sender()),
                         status.getDescription());
             }
             call.close(status, new Metadata());
@@ -200,9 +201,9 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
 
     @Override
     public void onHalfClose() {
-        IncomingSnapshot arriving = snapshot;
-        if (arriving != null && arriving.isIncomplete()) {
-            fail(Status.DATA_LOSS.withDescription("it ended before its end"));
+        IncomingSnapshot transfer = snapshot;
+        if (transfer != null && transfer.isIncomplete()) {
+            fail(Status.DATA_LOSS.withDescription("the stream ended before the last chunk"));
         }
     }
 
@@ -216,12 +217,12 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
         release(false);
     }
 
-    private void release(boolean told) {
+    private void release(boolean replySent) {
         ended = true;
         watchdog.stop();
-        IncomingSnapshot arriving = snapshot;
-        if (arriving != null) {
-            arriving.detach(this, told);
+        IncomingSnapshot transfer = snapshot;
+        if (transfer != null) {
+            transfer.detach(this, replySent);
         }
     }
 }

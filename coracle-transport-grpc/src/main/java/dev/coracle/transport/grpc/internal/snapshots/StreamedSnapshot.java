@@ -36,37 +36,37 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A snapshot on its way to one of our own nodes, by a {@link FrameConnection} if the node is known to take one, else by
- * gRPC. Chunks are read from the store as the connection takes them. When that breaks, another one goes on where the
- * receiver stands, if what it has is the beginning of this very snapshot.
+ * Sends a snapshot in chunks to a Coracle node: over a {@link FrameConnection} if the node is known to accept one,
+ * otherwise over gRPC. Chunks are read from the store as the connection becomes writable. If the connection fails, a
+ * new one resumes at the receiver's position, provided that the receiver's data is a prefix of this snapshot.
  */
 public final class StreamedSnapshot extends OutgoingSnapshot {
     private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
 
-    /** After so many connections in a row that brought nothing across it is given up. */
-    private static final int MOST_FRUITLESS = 5;
+    /** The transfer fails after this many consecutive connections without progress. */
+    private static final int MAX_ATTEMPTS_WITHOUT_PROGRESS = 5;
 
-    /** How many chunks leave before other snapshots may have the thread. */
-    private static final int CHUNKS_IN_TURN = 16;
+    /** How many chunks are sent before the thread is yielded to other transfers. */
+    private static final int CHUNKS_PER_TURN = 16;
 
-    /** The slowest disk that is waited for while a receiver makes a snapshot durable. */
-    private static final long LEAST_SYNCED_PER_SECOND = 4 << 20;
+    /** The slowest disk that the timeout allows for while the receiver syncs the snapshot. */
+    private static final long MIN_SYNC_BYTES_PER_SECOND = 4 << 20;
 
     private final Supplier<@Nullable SocketAddress> framed;
     private final Dialer dialer;
     private final LocalIdentity identity;
-    private final Backoff pacing;
-    private volatile @Nullable Sending current;
+    private final Backoff backoff;
+    private volatile @Nullable Attempt current;
 
-    /** How much the receiver had when it was last asked. */
+    /** The receiver's position at the start of the last accepted attempt. */
     private long heldBytes = -1;
 
-    /** Whether the last connection with frames had no answer: then gRPC is used. */
+    /** Whether the last frame connection got no reply. Retries then use gRPC. */
     private volatile boolean framesFailed;
 
-    private int fruitless;
-    private String lastTrouble = "";
-    private @Nullable ScheduledFuture<?> patience;
+    private int attemptsWithoutProgress;
+    private String lastFailure = "";
+    private @Nullable ScheduledFuture<?> resumeTimer;
 
     public StreamedSnapshot(
             GrpcSettings config,
@@ -80,69 +80,69 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
         this.dialer = dialer;
         this.identity = identity;
         this.framed = framed;
-        pacing = new Backoff(config::nextRandom);
+        backoff = new Backoff(config::nextRandom);
     }
 
     @Override
     protected void send(SnapshotStore.Source from, String target) {
         SocketAddress direct = framesFailed ? null : framed.get();
-        Sending sending = direct == null ? sendingByGrpc(from, target) : sendingInFrames(from, target, direct);
-        ClientCall<Payload, byte[]> call = sending.call;
-        current = sending;
-        call.start(sending, new Metadata());
+        Attempt attempt = direct == null ? grpcAttempt(from, target) : framedAttempt(from, target, direct);
+        ClientCall<Payload, byte[]> call = attempt.call;
+        current = attempt;
+        call.start(attempt, new Metadata());
         call.request(2);
         call.sendMessage(Payload.of(
                 new SnapshotHead.Format(config.messageCodec()),
                 new SnapshotHead(identity.handshakeWith(message.to()), message, from.size())));
-        String reason = trouble();
+        String reason = cancelReason();
         if (reason != null) {
             call.cancel(reason, null);
         }
     }
 
-    private Sending sendingByGrpc(SnapshotStore.Source from, String target) {
+    private Attempt grpcAttempt(SnapshotStore.Source from, String target) {
         ManagedChannel channel = dialer.openChannel(target);
         ClientCall<Payload, byte[]> call =
                 channel.newCall(GrpcMethods.SNAPSHOT.client, CallOptions.DEFAULT.withExecutor(resources.disk()));
-        return new Sending(from, target, channel, call);
+        return new Attempt(from, target, channel, call);
     }
 
-    private Sending sendingInFrames(SnapshotStore.Source from, String target, SocketAddress direct) {
+    private Attempt framedAttempt(SnapshotStore.Source from, String target, SocketAddress direct) {
         ClientCall<Payload, byte[]> call = dialer.newFramedCall(
                 direct, target, FrameConnection.SNAPSHOT, config.maxFrameBytes, new SerialExecutor(resources.disk()));
-        return new Sending(from, target, null, call);
+        return new Attempt(from, target, null, call);
     }
 
     @Override
     protected void disconnect(String reason) {
-        Sending sending = current;
-        if (sending != null) {
-            sending.call.cancel(reason, null);
+        Attempt attempt = current;
+        if (attempt != null) {
+            attempt.call.cancel(reason, null);
         }
     }
 
     private synchronized void onAccepted(long held, String target) {
-        stopWaiting();
+        cancelResumeTimer();
         if (held > heldBytes) {
-            fruitless = 0;
-            pacing.reset();
+            attemptsWithoutProgress = 0;
+            backoff.reset();
         } else {
-            fruitless++;
+            attemptsWithoutProgress++;
         }
         heldBytes = held;
         if (held > 0) {
-            LOG.info("snapshot {} to {} at {}: goes on behind {} bytes", index(), peer(), target, held);
+            LOG.info("snapshot {} to {} at {}: resuming after {} bytes", index(), peer(), target, held);
         }
     }
 
-    /** A connection is over, and with it the snapshot unless there is a reason to go on. */
-    private void onClosed(@Nullable String failure, boolean mayGoOn) {
+    /** Handles the end of an attempt: schedules a retry or ends the transfer. */
+    private void onClosed(@Nullable String failure, boolean retryable) {
         current = null;
-        if (failure != null && mayGoOn && trouble() == null) {
+        if (failure != null && retryable && cancelReason() == null) {
             interrupted(failure);
         } else {
             synchronized (this) {
-                stopWaiting();
+                cancelResumeTimer();
             }
             end(failure);
         }
@@ -151,57 +151,58 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
     private void interrupted(String text) {
         long delayMillis;
         synchronized (this) {
-            if (fruitless < MOST_FRUITLESS) {
-                if (patience == null) {
+            if (attemptsWithoutProgress < MAX_ATTEMPTS_WITHOUT_PROGRESS) {
+                if (resumeTimer == null) {
                     long millis = config.snapshotResumeTimeout.toMillis();
-                    patience = resources
+                    resumeTimer = resources
                             .scheduler()
                             .schedule(
-                                    () -> cancel("it could not go on within " + millis + " ms: " + lastTrouble()),
+                                    () -> cancel(
+                                            "the transfer could not resume within " + millis + " ms: " + lastFailure()),
                                     millis);
                 }
-                if (!text.equals(lastTrouble)) {
+                if (!text.equals(lastFailure)) {
                     LOG.warn("snapshot {} to {}: interrupted, {}", index(), peer(), text);
                 }
-                lastTrouble = text;
-                delayMillis = pacing.nextDelayMillis();
+                lastFailure = text;
+                delayMillis = backoff.nextDelayMillis();
             } else {
                 delayMillis = -1;
             }
         }
         if (delayMillis < 0) {
-            end("given up after " + MOST_FRUITLESS + " connections that brought nothing across: " + text);
+            end("given up after " + MAX_ATTEMPTS_WITHOUT_PROGRESS + " connections without progress: " + text);
         } else {
-            rest();
+            pause();
             resources.scheduler().later(this::start, delayMillis);
         }
     }
 
-    private synchronized String lastTrouble() {
-        return lastTrouble;
+    private synchronized String lastFailure() {
+        return lastFailure;
     }
 
-    private void stopWaiting() {
-        if (patience != null) {
-            patience.cancel(false);
-            patience = null;
+    private void cancelResumeTimer() {
+        if (resumeTimer != null) {
+            resumeTimer.cancel(false);
+            resumeTimer = null;
         }
     }
 
-    /** Whether it may end otherwise on another connection. */
-    private static boolean isInterruption(Status status) {
+    /** Whether another connection might succeed. */
+    private static boolean isRetryable(Status status) {
         return switch (status.getCode()) {
             case UNAVAILABLE, CANCELLED, DEADLINE_EXCEEDED, RESOURCE_EXHAUSTED -> true;
             default -> false;
         };
     }
 
-    /** One connection. Its callbacks come one after the other; the lock is for those whose turn the limit gives. */
-    private final class Sending extends ClientCall.Listener<byte[]> {
+    /** One connection. Its callbacks run sequentially; the lock guards against tasks that resume sending later. */
+    private final class Attempt extends ClientCall.Listener<byte[]> {
         private final SnapshotStore.Source source;
         private final String target;
 
-        /** gRPC's own connection; null if the call has frames. */
+        /** The dedicated gRPC channel; null for a frame connection. */
         private final @Nullable ManagedChannel channel;
 
         private final ClientCall<Payload, byte[]> call;
@@ -215,15 +216,15 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
         private boolean complete;
         private boolean closed;
 
-        /** What stalled it, which is no reason to break it off for good. */
-        private volatile @Nullable String stall;
+        /** Set when the watchdog cancels this attempt. The transfer may still be retried. */
+        private volatile @Nullable String stallReason;
 
-        /** Whether the next chunk waits for its turn, or has had it. */
-        private boolean asked;
+        /** Whether the next chunk is waiting for the throttle. */
+        private boolean awaitingPermit;
 
-        private boolean granted;
+        private boolean hasPermit;
 
-        Sending(
+        Attempt(
                 SnapshotStore.Source source,
                 String target,
                 @Nullable ManagedChannel channel,
@@ -238,8 +239,8 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
 
         private Watchdog newWatchdog(Duration limit) {
             return new Watchdog(resources.scheduler(), limit, () -> {
-                stall = "no progress for " + limit.toMillis() + " ms";
-                call.cancel(stall, null);
+                stallReason = "no progress for " + limit.toMillis() + " ms";
+                call.cancel(stallReason, null);
             });
         }
 
@@ -247,30 +248,30 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
         public void onMessage(byte[] bytes) {
             watchdog.progressed();
             try {
-                SnapshotReply answer = SnapshotReply.CODEC.decode(bytes);
+                SnapshotReply reply = SnapshotReply.CODEC.decode(bytes);
                 if (verdict != null) {
-                    stored = answer.answer().verdict().isAccepted();
+                    stored = reply.handshake().verdict().isAccepted();
                     return;
                 }
-                verdict = answer.answer().verdict();
+                verdict = reply.handshake().verdict();
                 if (verdict.isAccepted()) {
                     verdict = config.admission.admitReceiver(
-                            message.to(), answer.answer().incarnation());
+                            message.to(), reply.handshake().incarnation());
                 }
                 if (verdict.isAccepted()) {
-                    onAccepted(seek(answer), target);
+                    onAccepted(seek(reply), target);
                     pump();
                 } else {
                     cancel("refused, " + verdict);
                 }
             } catch (CodecException e) {
-                cancel("its answer is damaged: " + e.getMessage());
+                cancel("the peer's reply is malformed: " + e.getMessage());
             } catch (IOException | RuntimeException e) {
                 failed(e);
             }
         }
 
-        /** Goes behind what the receiver has, and to the beginning if that is something else. */
+        /** Skips the bytes that the receiver has, or rewinds to the start if they do not match this snapshot. */
         private synchronized long seek(SnapshotReply held) throws IOException {
             long wanted = held.heldBytes() <= source.size() ? held.heldBytes() : 0;
             while (position < wanted) {
@@ -298,19 +299,19 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
         }
 
         private void failed(Exception failure) {
-            // A call that was cancelled meanwhile refuses what is sent.
-            if (stall == null) {
-                cancel("it could not be read: " + failure);
+            // After a stall the exception comes from sending on the cancelled call, not from reading.
+            if (stallReason == null) {
+                cancel("the snapshot could not be read: " + failure);
             }
         }
 
         private synchronized void pump() throws IOException {
-            for (int sent = 0; maySend() && mayPass(); sent++) {
-                if (sent == CHUNKS_IN_TURN) {
+            for (int sent = 0; maySend() && maybeAcquirePermit(); sent++) {
+                if (sent == CHUNKS_PER_TURN) {
                     resources.disk().execute(this::onReady);
                     return;
                 }
-                granted = false;
+                hasPermit = false;
                 sendNext();
                 watchdog.progressed();
             }
@@ -321,25 +322,27 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
                     && verdict.isAccepted()
                     && !complete
                     && !closed
-                    && stall == null
-                    && trouble() == null
+                    && stallReason == null
+                    && cancelReason() == null
                     && call.isReady();
         }
 
-        /** Asks for the next chunk to pass; if it may not yet, goes on when it may. */
-        private boolean mayPass() {
+        /** Asks the throttle for the next chunk. If it has to wait, {@link #onPermit} resumes sending. */
+        private boolean maybeAcquirePermit() {
             long next = Math.min(config.chunkBytes, source.size() - position);
-            if (!asked && !granted) {
-                granted = resources.throttle().pass(next, () -> resources.disk().execute(this::onTurn));
-                asked = !granted;
+            if (!awaitingPermit && !hasPermit) {
+                hasPermit = resources
+                        .throttle()
+                        .acquire(next, () -> resources.disk().execute(this::onPermit));
+                awaitingPermit = !hasPermit;
             }
-            return granted;
+            return hasPermit;
         }
 
-        private void onTurn() {
+        private void onPermit() {
             synchronized (this) {
-                asked = false;
-                granted = true;
+                awaitingPermit = false;
+                hasPermit = true;
             }
             watchdog.progressed();
             onReady();
@@ -351,19 +354,19 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
             if (chunk.length > 0) {
                 call.sendMessage(Payload.of(SnapshotChunk.CODEC, SnapshotChunk.of(before, chunk)));
             } else if (position != source.size() || data.read() >= 0) {
-                cancel("it says that it has " + source.size() + " bytes of data, and has another number");
+                cancel("the snapshot declares " + source.size() + " bytes of data, but has a different size");
             } else {
                 complete = true;
                 call.sendMessage(Payload.of(SnapshotChunk.CODEC, SnapshotChunk.end(position, checksum.getValue())));
                 call.halfClose();
-                // The receiver needs its time to sync.
+                // Allow extra time for the receiver's sync.
                 watchdog.stop();
                 watchdog =
-                        newWatchdog(config.snapshotStallTimeout.plusSeconds(source.size() / LEAST_SYNCED_PER_SECOND));
+                        newWatchdog(config.snapshotStallTimeout.plusSeconds(source.size() / MIN_SYNC_BYTES_PER_SECOND));
             }
         }
 
-        /** Reads the next chunk, but not beyond {@code end}; an empty one if there is no more. */
+        /** Reads the next chunk, but not beyond {@code end}. The chunk is empty at the end of the data. */
         private byte[] read(long end) throws IOException {
             byte[] chunk = new byte[(int) Math.min(config.chunkBytes, end - position)];
             int count = data.readNBytes(chunk, 0, chunk.length);
@@ -383,19 +386,19 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
             } else {
                 channel.shutdown();
             }
-            onClosed(failure(status), isInterruption(status));
+            onClosed(failure(status), isRetryable(status));
         }
 
         private @Nullable String failure(Status status) {
             if (status.isOk() && stored) {
                 return null;
             }
-            String reason = trouble();
+            String reason = cancelReason();
             if (reason != null) {
                 return reason;
             }
-            String ending = status.isOk() ? "it ended without an answer" : Statuses.text(status);
-            return target + ": " + (stall == null ? ending : stall);
+            String ending = status.isOk() ? "the stream ended without a reply" : Statuses.text(status);
+            return target + ": " + (stallReason == null ? ending : stallReason);
         }
     }
 }

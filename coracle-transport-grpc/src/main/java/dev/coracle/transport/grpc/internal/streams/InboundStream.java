@@ -29,28 +29,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A peer's stream of batches. One frame is asked for at a time: while the node's queue is full, the rest of a frame
- * waits here and is offered again soon, no further one is asked for, and the connection's flow control holds up the
- * sender. No thread waits, and nothing that was accepted is dropped.
+ * Receives one peer's stream of message batches, one frame at a time. While the node's queue is full, the rest of the
+ * batch is retried on a timer and no further frame is requested, so flow control slows the sender down. No thread
+ * blocks, and no accepted message is dropped.
  */
 public final class InboundStream {
     private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
 
-    private static final int SIGNS_OF_LIFE = 4;
+    private static final int KEEPALIVES_PER_TIMEOUT = 4;
     private static final int FIRST_RETRY_MILLIS = 1;
-    private static final int LONGEST_RETRY_MILLIS = 16;
+    private static final int MAX_RETRY_MILLIS = 16;
 
     private final GrpcSettings config;
     private final Inbox inbox;
     private final Scheduler scheduler;
     private final PeerAdmission admission;
-    private final boolean takesFrames;
+    private final boolean acceptsFrames;
     private final InboundStreams streams;
     private final Codec<Batch> batchCodec;
     private final ServerCall<byte[], Payload> call;
     private final SynchronizationContext serial;
 
-    // In serial.
+    // Accessed only by tasks of the serial context.
     private @Nullable Handshake handshake;
     private List<Message> pending = List.of();
     private int position;
@@ -63,24 +63,24 @@ public final class InboundStream {
             Inbox inbox,
             Scheduler scheduler,
             PeerAdmission admission,
-            boolean takesFrames,
+            boolean acceptsFrames,
             InboundStreams streams,
             ServerCall<byte[], Payload> call) {
         this.config = config;
         this.inbox = inbox;
         this.scheduler = scheduler;
         this.admission = admission;
-        this.takesFrames = takesFrames;
+        this.acceptsFrames = acceptsFrames;
         this.streams = streams;
         this.call = call;
         batchCodec = new Batch.Format(config.messageCodec(), config.maxFrameMessages);
         serial = SerialContexts.create(
                 config.id,
                 "a peer's stream",
-                () -> end(Status.INTERNAL.withDescription("the node failed on the stream")));
+                () -> end(Status.INTERNAL.withDescription("the node failed to process the stream")));
     }
 
-    /** Waits for the handshake. */
+    /** Requests the handshake and starts its timeout. */
     public ServerCall.Listener<byte[]> begin() {
         serial.execute(() -> {
             timer = serial.schedule(
@@ -94,22 +94,22 @@ public final class InboundStream {
         return new Callbacks();
     }
 
-    /** The peer's IP address; null if the stream is gRPC's, since that peer may not take frames. */
+    /** The peer's IP address; null for a gRPC stream, whose peer may not accept frames. */
     @Nullable
     InetAddress sourceOfFrames() {
         return call instanceof FramedServerCall framed ? framed.callerIp() : null;
     }
 
-    /** Ends it, from outside. */
+    /** Closes the stream. Thread-safe. */
     void close(Status status) {
         serial.execute(() -> end(status));
     }
 
-    /** Ends it with the reason, from outside. */
+    /** Sends a refusal and closes the stream. Thread-safe. */
     void refuse(Verdict verdict) {
         serial.execute(() -> {
             if (!closed) {
-                answer(verdict);
+                sendVerdict(verdict);
                 end(Status.OK);
             }
         });
@@ -121,59 +121,59 @@ public final class InboundStream {
         }
         try {
             if (handshake == null) {
-                greet(HandshakeCodec.INSTANCE.decode(frame));
+                onHandshake(HandshakeCodec.INSTANCE.decode(frame));
             } else {
-                take(batchCodec.decode(frame), handshake.node());
+                onBatch(batchCodec.decode(frame), handshake.node());
             }
         } catch (CodecException e) {
             end(Status.INVALID_ARGUMENT.withDescription(e.getMessage()));
         }
     }
 
-    private void greet(Handshake opener) {
+    private void onHandshake(Handshake received) {
         if (!inbox.isStarted()) {
             end(Status.UNAVAILABLE.withDescription(Statuses.STARTING));
             return;
         }
-        Verdict verdict = admission.examine(opener, call.getAttributes());
+        Verdict verdict = admission.checkHandshake(received, call.getAttributes());
         call.sendHeaders(new Metadata());
-        answer(verdict);
+        sendVerdict(verdict);
         if (!verdict.isAccepted()) {
             end(Status.OK);
             return;
         }
-        handshake = opener;
+        handshake = received;
         stopTimer();
-        long intervalNanos = Math.max(1, config.silenceTimeout.toNanos() / SIGNS_OF_LIFE);
+        long intervalNanos = Math.max(1, config.silenceTimeout.toNanos() / KEEPALIVES_PER_TIMEOUT);
         timer = serial.scheduleWithFixedDelay(
-                this::signOfLife, intervalNanos, intervalNanos, TimeUnit.NANOSECONDS, scheduler);
+                this::sendKeepalive, intervalNanos, intervalNanos, TimeUnit.NANOSECONDS, scheduler);
         call.request(1);
-        streams.opened(opener.node(), this);
+        streams.opened(received.node(), this);
     }
 
-    private void signOfLife() {
+    private void sendKeepalive() {
         if (!closed && call.isReady()) {
-            answer(Verdict.ACCEPTED);
+            sendVerdict(Verdict.ACCEPTED);
         }
     }
 
-    private void answer(Verdict verdict) {
+    private void sendVerdict(Verdict verdict) {
         call.sendMessage(Payload.of(
                 HandshakeReply.CODEC,
-                new HandshakeReply(verdict, config.incarnation, takesFrames ? HandshakeReply.SNAPSHOTS : 0)));
+                new HandshakeReply(verdict, config.incarnation, acceptsFrames ? HandshakeReply.SNAPSHOTS : 0)));
     }
 
-    private void take(Batch batch, long sender) {
+    private void onBatch(Batch batch, long sender) {
         if (batch.group() != config.group) {
             end(Status.INVALID_ARGUMENT.withDescription("Batch.group: " + Long.toUnsignedString(batch.group())
-                    + " is not that of the handshake, " + Long.toUnsignedString(config.group)));
+                    + " differs from the handshake's group " + Long.toUnsignedString(config.group)));
             return;
         }
         for (Message message : batch.messages()) {
             Status fault = inbox.fault(message, sender);
             if (fault == null && message.type() == MessageType.INSTALL_SNAPSHOT) {
                 fault = Status.INVALID_ARGUMENT.withDescription(
-                        "Message.type: " + message.type().etcdName() + " travels with its data only");
+                        "Message.type: " + message.type().etcdName() + " is only allowed in a snapshot transfer");
             }
             if (fault != null) {
                 end(fault);
@@ -197,7 +197,7 @@ public final class InboundStream {
         position += taken;
         if (position < pending.size()) {
             serial.schedule(this::deliver, retryMillis, TimeUnit.MILLISECONDS, scheduler);
-            retryMillis = Math.min(2 * retryMillis, LONGEST_RETRY_MILLIS);
+            retryMillis = Math.min(2 * retryMillis, MAX_RETRY_MILLIS);
             return;
         }
         pending = List.of();
@@ -211,11 +211,11 @@ public final class InboundStream {
         if (status.getCode() == Status.Code.INVALID_ARGUMENT && handshake != null) {
             LOG.warn("closing the stream of {}: {}", Logs.node(handshake.node()), status.getDescription());
         }
-        finished();
+        cleanUp();
         call.close(status, new Metadata());
     }
 
-    private void finished() {
+    private void cleanUp() {
         closed = true;
         pending = List.of();
         stopTimer();
@@ -231,7 +231,7 @@ public final class InboundStream {
         }
     }
 
-    /** gRPC's calls, on the network's threads. */
+    /** Moves gRPC's callbacks, which run on the event loops, into the serial context. */
     private final class Callbacks extends ServerCall.Listener<byte[]> {
         @Override
         public void onMessage(byte[] frame) {
@@ -242,7 +242,7 @@ public final class InboundStream {
         public void onHalfClose() {
             serial.execute(() -> {
                 if (position < pending.size()) {
-                    // The peer is done, this node is not: what it sent is delivered first.
+                    // The peer has finished sending. Deliver its remaining messages before closing.
                     serial.schedule(this::onHalfClose, retryMillis, TimeUnit.MILLISECONDS, scheduler);
                 } else {
                     end(Status.OK);
@@ -254,7 +254,7 @@ public final class InboundStream {
         public void onCancel() {
             serial.execute(() -> {
                 if (!closed) {
-                    finished();
+                    cleanUp();
                 }
             });
         }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The open message streams of peers, at most one per peer. Thread-safe. */
 public final class InboundStreams {
-    /** The stream of each peer, the newest one. */
+    /** The newest stream of each peer. */
     private final Map<Long, InboundStream> streams = new ConcurrentHashMap<>();
 
     private final PeerAdmission admission;
@@ -21,19 +21,20 @@ public final class InboundStreams {
         this.admission = admission;
     }
 
-    /** A peer's stream was accepted. An older one is a leftover of a connection that broke. */
+    /** Registers an accepted stream and closes the previous one, which is left over from a broken connection. */
     void opened(long node, InboundStream stream) {
         InboundStream older = streams.put(node, stream);
         if (older != null) {
             older.close(Status.ABORTED.withDescription(Logs.node(node) + " opened a newer stream"));
         }
-        // It may have been removed since it was examined; remove() looks at the streams after it noted that.
+        // The peer may have been removed since its handshake. A removal is recorded before the streams are checked, so
+        // either that check or this one refuses the stream.
         refuseIfRemoved(node);
     }
 
     /** Ends a peer's stream with a refusal if the peer was removed. */
     public void refuseIfRemoved(long node) {
-        Verdict verdict = admission.removedVerdictOf(node);
+        Verdict verdict = admission.checkNotRemoved(node);
         InboundStream stream = streams.get(node);
         if (stream != null && !verdict.isAccepted()) {
             stream.refuse(verdict);

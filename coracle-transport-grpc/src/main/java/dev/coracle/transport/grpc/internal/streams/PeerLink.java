@@ -23,28 +23,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The way to one peer: a bounded queue, and a connection that is dialled again whenever it is lost. While there is
- * none, messages are dropped rather than kept: Raft repeats what still matters.
+ * Sends messages to one peer, through a bounded queue and a connection that is redialled whenever it is lost. Without a
+ * connection messages are dropped, since Raft resends whatever still matters.
  *
- * <p>The loop gathers messages and hands them over at a flush; everything else happens in {@link #serial}, on whichever
- * thread comes along.
+ * <p>The node's loop thread collects messages and hands them over in {@link #flush}. Everything else runs in
+ * {@link #serial}, on whichever thread submits the task.
  */
 public abstract class PeerLink {
     private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
 
-    /** After so many attempts in vain, about a minute, every absence is worth a warning. */
-    private static final int LONG_ABSENCE = 30;
+    /** After this many failed attempts, about a minute, even an expected outage is logged as a warning. */
+    private static final int ATTEMPTS_BEFORE_WARNING = 30;
 
-    private static final int MOST_REASONS = 10;
+    private static final int MAX_REASONS = 10;
 
-    /** What it means that a peer cannot be reached: while members start and stop in good order, it is no trouble. */
-    private enum Absence {
-        NOT_SEEN_YET,
-        SAID_GOODBYE,
-        MISSED
+    /** Why the peer is unreachable. It sets the log level: orderly starts and shutdowns need no warning. */
+    private enum Outage {
+        NEVER_CONNECTED,
+        SHUT_DOWN,
+        UNEXPECTED
     }
 
-    /** What waits: a message, with the size of its bytes, or a note. */
+    /** A queued message or note, with its encoded size. */
     protected record Queued(@Nullable Message message, byte @Nullable [] note, int sizeBytes) {}
 
     protected final GrpcSettings config;
@@ -54,29 +54,30 @@ public abstract class PeerLink {
     final long peer;
     protected final SynchronizationContext serial;
     protected final ArrayDeque<Queued> queue = new ArrayDeque<>();
-    final Backoff pacing;
+    final Backoff backoff;
 
     private final int maxMessageBytes;
     private final Backlog backlog;
 
-    // The loop's.
+    // Used by the node's loop thread only.
     private List<Queued> outbox = new ArrayList<>();
 
-    // In serial.
+    // Accessed only by tasks of the serial context.
     protected @Nullable String address;
 
     boolean closed;
     private SynchronizationContext.@Nullable ScheduledHandle nextAttempt;
 
-    /** Whether the log says that the peer is connected. */
-    private boolean toldConnected;
+    /** Whether the peer was last logged as connected. */
+    private boolean loggedConnected;
 
-    private Absence absence = Absence.NOT_SEEN_YET;
+    private Outage outage = Outage.NEVER_CONNECTED;
     private int failedAttempts;
 
-    /** Reasons of this absence that were logged, so that none is logged at each attempt. */
-    private final Set<String> reasons = new HashSet<>();
+    /** The failure reasons already logged during this outage, so that retries do not repeat them. */
+    private final Set<String> loggedReasons = new HashSet<>();
 
+    @SuppressWarnings("this-escape") // restart() runs only after a task has failed, and none is submitted here.
     protected PeerLink(GrpcSettings config, Inbox inbox, Scheduler scheduler, long peer) {
         this.config = config;
         this.inbox = inbox;
@@ -84,30 +85,30 @@ public abstract class PeerLink {
         this.peer = peer;
         messageCodec = config.messageCodec();
         backlog = new Backlog(config.maxQueueMessages, config.maxQueueBytes);
-        serial = SerialContexts.create(config.id, "the link to " + Logs.node(peer), this::startAfresh);
-        pacing = new Backoff(config::nextRandom);
+        serial = SerialContexts.create(config.id, "the link to " + Logs.node(peer), this::restart);
+        backoff = new Backoff(config::nextRandom);
         maxMessageBytes = config.maxFrameBytes - Batch.OVERHEAD_BYTES;
     }
 
     /** Dials the address. */
     protected abstract void connect(String target);
 
-    /** Gives up the connection, if there is one. */
+    /** Cancels the connection, if there is one. */
     protected abstract void disconnect(String reason);
 
-    /** Tells whether there is a connection, or one on its way: if not, messages are dropped. */
+    /** Whether a connection exists or is being established. Otherwise messages are dropped. */
     protected abstract boolean isConnected();
 
-    /** Where the peer takes snapshots in frames; null if it does not, or if that is not known. Any thread may call. */
+    /** Where the peer accepts snapshots in frames; null if it does not or that is unknown. Thread-safe. */
     public abstract @Nullable SocketAddress snapshotAddress();
 
-    /** Sends what can be sent. */
+    /** Sends queued messages for as long as the connection accepts them. */
     protected abstract void pump();
 
-    /** Tells the peer that nothing more comes, after all that was sent. */
+    /** Ends the stream after the messages already sent. */
     protected abstract void finish();
 
-    /** Gathers a message for the next flush, and returns whether it is the first. Called by the loop only. */
+    /** Adds a message to the next flush, and returns whether it is the first one. Called by the loop thread only. */
     public final boolean send(Message message) {
         int size = messageCodec.sizeOf(message);
         if (size > maxMessageBytes) {
@@ -128,7 +129,7 @@ public abstract class PeerLink {
         return outbox.size() == 1;
     }
 
-    /** Gathers a note for the next flush as a message; drops it, without a word, if there is no room. */
+    /** Like {@link #send(Message)} for a note, which is dropped silently if the queue is full. */
     public final boolean send(byte[] note) {
         if (!backlog.reserve(note.length)) {
             return false;
@@ -137,7 +138,7 @@ public abstract class PeerLink {
         return outbox.size() == 1;
     }
 
-    /** Hands over what was gathered. Called by the loop only. */
+    /** Moves the collected messages to the send queue. Called by the loop thread only. */
     public final void flush() {
         List<Queued> batch = outbox;
         outbox = new ArrayList<>();
@@ -149,14 +150,16 @@ public abstract class PeerLink {
             if (!closed && !newAddress.equals(address)) {
                 disconnect("its address changed");
                 address = newAddress;
-                toldConnected = false;
-                pacing.reset();
+                loggedConnected = false;
+                backoff.reset();
                 retryNow();
             }
         });
     }
 
-    /** Ends it for good. What waits is dropped; a peer that is connected hears an orderly end. */
+    /**
+     * Closes the link permanently. Messages that cannot be sent now are dropped; a connected peer sees an orderly end.
+     */
     public final void close() {
         serial.execute(() -> {
             if (!closed) {
@@ -169,8 +172,8 @@ public abstract class PeerLink {
         });
     }
 
-    private void startAfresh() {
-        disconnect("it failed");
+    private void restart() {
+        disconnect("the link failed");
         lost("the link failed, see the log");
     }
 
@@ -190,7 +193,7 @@ public abstract class PeerLink {
         }
     }
 
-    /** Dropping, if there was any, is over. */
+    /** Ends a period of dropped messages, so that the next drop is reported again. */
     protected final void caughtUp() {
         backlog.caughtUp();
     }
@@ -211,58 +214,59 @@ public abstract class PeerLink {
         drop();
     }
 
-    /** The connection is lost, or did not come about: what waits is dropped, and another attempt follows. */
-    protected final void lost(String trouble) {
+    /** Reports a lost connection or a failed attempt, drops the queue and schedules a retry. */
+    protected final void lost(String reason) {
         if (closed) {
             return;
         }
-        if (toldConnected) {
-            absence = trouble.equals(Statuses.CLOSING) ? Absence.SAID_GOODBYE : Absence.MISSED;
-            LOG.info("{} at {}: disconnected: {}", Logs.node(peer), address, trouble);
+        if (loggedConnected) {
+            outage = reason.equals(Statuses.CLOSING) ? Outage.SHUT_DOWN : Outage.UNEXPECTED;
+            LOG.info("{} at {}: disconnected: {}", Logs.node(peer), address, reason);
             config.listener.disconnected(peer);
         } else {
-            unreachable(trouble);
+            unreachable(reason);
         }
-        tryAgain();
+        scheduleRetry();
     }
 
-    /** Drops what waits; another attempt follows. */
-    final void tryAgain() {
-        toldConnected = false;
+    /** Drops the queue and schedules the next attempt. */
+    final void scheduleRetry() {
+        loggedConnected = false;
         dropQueue();
         drop();
         cancelRetry();
-        nextAttempt = serial.schedule(this::retryNow, pacing.nextDelayMillis(), TimeUnit.MILLISECONDS, scheduler);
+        nextAttempt = serial.schedule(this::retryNow, backoff.nextDelayMillis(), TimeUnit.MILLISECONDS, scheduler);
     }
 
-    private void unreachable(String trouble) {
+    private void unreachable(String reason) {
         failedAttempts++;
         if (failedAttempts == 1) {
             config.listener.disconnected(peer);
         }
-        boolean isNews = !trouble.equals(Statuses.STARTING) && reasons.size() < MOST_REASONS && reasons.add(trouble);
-        if (absence == Absence.MISSED ? isNews : failedAttempts == LONG_ABSENCE) {
-            LOG.warn("{} at {}: cannot be reached: {}", Logs.node(peer), address, trouble);
-        } else if (absence == Absence.NOT_SEEN_YET && isNews) {
-            LOG.info("{} at {}: cannot be reached yet: {}", Logs.node(peer), address, trouble);
+        boolean isNewReason =
+                !reason.equals(Statuses.STARTING) && loggedReasons.size() < MAX_REASONS && loggedReasons.add(reason);
+        if (outage == Outage.UNEXPECTED ? isNewReason : failedAttempts == ATTEMPTS_BEFORE_WARNING) {
+            LOG.warn("{} at {}: cannot be reached: {}", Logs.node(peer), address, reason);
+        } else if (outage == Outage.NEVER_CONNECTED && isNewReason) {
+            LOG.info("{} at {}: cannot be reached yet: {}", Logs.node(peer), address, reason);
         } else {
-            LOG.debug("{} at {}: cannot be reached: {}", Logs.node(peer), address, trouble);
+            LOG.debug("{} at {}: cannot be reached: {}", Logs.node(peer), address, reason);
         }
     }
 
-    /** The peer answers. */
-    protected final void arrived() {
-        if (!toldConnected) {
-            toldConnected = true;
+    /** Records that the peer has replied. */
+    protected final void markConnected() {
+        if (!loggedConnected) {
+            loggedConnected = true;
             failedAttempts = 0;
             LOG.info("{} at {}: connected", Logs.node(peer), address);
         }
     }
 
-    /** It has worked for a while: the next trouble is news. */
-    protected final void healthy() {
-        pacing.reset();
-        reasons.clear();
+    /** Records that the connection is stable: resets the backoff, and lets the next failure be logged. */
+    protected final void markHealthy() {
+        backoff.reset();
+        loggedReasons.clear();
     }
 
     private void retryNow() {

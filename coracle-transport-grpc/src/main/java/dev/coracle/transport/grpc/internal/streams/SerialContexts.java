@@ -12,18 +12,18 @@ final class SerialContexts {
     private SerialContexts() {}
 
     /**
-     * A context whose tasks run one after the other, on the thread that brings them, without waiting.
+     * Creates a context that runs tasks one at a time on the submitting threads, without blocking them.
      *
-     * @param onFailure what makes a fresh start after a task threw, which only a bug or a broken callback does
+     * @param onFailure recovers after a task has thrown, which happens only through a bug or a faulty callback
      */
-    static SynchronizationContext create(long node, String what, Runnable onFailure) {
+    static SynchronizationContext create(long node, String subject, Runnable onFailure) {
         return new SynchronizationContext((thread, failure) -> {
-            LOG.error("node {}: {} failed", Long.toUnsignedString(node), what, failure);
+            LOG.error("node {}: {} failed", Long.toUnsignedString(node), subject, failure);
             try {
                 onFailure.run();
             } catch (RuntimeException e) {
-                // The context must go on in any case: it would never run anything again.
-                LOG.error("node {}: {} failed again", Long.toUnsignedString(node), what, e);
+                // An exception from this handler would stop the context from ever running another task.
+                LOG.error("node {}: {} failed again", Long.toUnsignedString(node), subject, e);
             }
         });
     }

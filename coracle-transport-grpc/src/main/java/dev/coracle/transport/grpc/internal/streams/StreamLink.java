@@ -39,19 +39,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The way to one of our own nodes: one long call, on which batches follow the handshake. Whatever waits when the call
- * becomes ready leaves as one frame.
+ * The link to a Coracle node: one long-lived call that carries a handshake and then batches. The messages that are
+ * queued when the call becomes writable are sent as one frame.
  *
- * <p>The call begins over gRPC, which all versions speak. If the peer's answer says that it takes a {@link FrameConnection},
- * the link begins once more with one, before any message has left.
+ * <p>The call starts over gRPC, which all versions support. If the peer's reply offers a {@link FrameConnection}, the
+ * link reconnects with one before it sends any message.
  *
- * <p>Caches keep the old IP address of a peer that has moved. So when its name does not lead to the peer, every other attempt
- * guesses the IP address that the peer's own stream shows. That may be a proxy's, so requests follow only after a handshake there.
+ * <p>DNS caches keep the old IP address of a peer that has moved. So when the host name does not reach the peer, every
+ * second attempt tries the IP address of the peer's own inbound stream. That may be a proxy's address, so requests are
+ * redirected to it only after a successful handshake.
  */
 public final class StreamLink extends PeerLink {
     private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
 
-    /** How much gRPC may hold for the socket before messages wait here, where they are bounded and become one batch. */
+    /** How many bytes gRPC may buffer. Further messages stay in the bounded queue, where they form one batch. */
     private static final int READY_BYTES = 256 << 10;
 
     private final Dialer dialer;
@@ -60,17 +61,17 @@ public final class StreamLink extends PeerLink {
     private @Nullable Attempt current;
     private Verdict lastRefusal = Verdict.ACCEPTED;
 
-    /** Whether the last connection with frames ended before the peer had accepted it: then gRPC's is kept. */
+    /** Whether the last frame connection ended before the peer accepted it. The next attempt then stays on gRPC. */
     private boolean framesFailed;
 
     private volatile @Nullable SocketAddress snapshotAddress;
 
     private final Supplier<@Nullable InetAddress> source;
 
-    /** Whether the last attempt went by the peer's name, and was not accepted. */
+    /** Whether the last attempt used the peer's host name and was not accepted. */
     private boolean nameFailed;
 
-    /** @param source tells the peer's IP address while it calls this node */
+    /** @param source supplies the peer's IP address while the peer has a stream to this node */
     public StreamLink(
             GrpcSettings config,
             Inbox inbox,
@@ -91,7 +92,7 @@ public final class StreamLink extends PeerLink {
         ManagedChannel channel = dialer.channel(target);
         HostPort named = HostPort.parse(target, "address");
         boolean isName = NetUtil.createByteArrayFromIpAddressString(named.host()) == null;
-        InetAddress guess = nameFailed && isName && dialer.opensFrames() ? source.get() : null;
+        InetAddress guess = nameFailed && isName && dialer.supportsFrames() ? source.get() : null;
         nameFailed = guess == null;
         if (guess != null) {
             beginFrames(target, channel, new InetSocketAddress(guess, named.port()), guess);
@@ -142,7 +143,7 @@ public final class StreamLink extends PeerLink {
     @Override
     protected void finish() {
         if (current != null) {
-            // The peer ends the call when it has seen its end.
+            // The peer closes the call when it sees the half-close.
             current.end();
             current.call.halfClose();
             current = null;
@@ -190,50 +191,50 @@ public final class StreamLink extends PeerLink {
         return queued.sizeBytes() + Batch.MESSAGE_OVERHEAD_BYTES;
     }
 
-    private void onAnswer(Attempt attempt, byte[] bytes) {
+    private void onReply(Attempt attempt, byte[] bytes) {
         if (attempt != current) {
-            // Its end comes behind what has still to be read.
+            // Keep reading: the old call closes only after its remaining messages are consumed.
             attempt.call.request(1);
             return;
         }
         attempt.watchdog.progressed();
-        HandshakeReply answer;
+        HandshakeReply reply;
         try {
-            answer = HandshakeReply.CODEC.decode(bytes);
+            reply = HandshakeReply.CODEC.decode(bytes);
         } catch (CodecException e) {
-            abandon(attempt, "its answer is damaged: " + e.getMessage());
+            abandon(attempt, "the peer's reply is malformed: " + e.getMessage());
             return;
         }
         if (attempt.accepted) {
-            onSignOfLife(attempt, answer);
+            onKeepalive(attempt, reply);
             return;
         }
-        Verdict verdict = answer.verdict();
+        Verdict verdict = reply.verdict();
         if (verdict.isAccepted()) {
-            verdict = config.admission.admitReceiver(peer, answer.incarnation());
+            verdict = config.admission.admitReceiver(peer, reply.incarnation());
         }
         SocketAddress remote = attempt.call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
         if (verdict.isAccepted()
-                && answer.frames() >= HandshakeReply.MESSAGES
+                && reply.frames() >= HandshakeReply.MESSAGES
                 && mayUseFrames(attempt)
                 && remote != null) {
             finish();
             beginFrames(attempt.target, attempt.channel, remote, null);
         } else if (verdict.isAccepted()) {
-            snapshotAddress = answer.frames() >= HandshakeReply.SNAPSHOTS ? attempt.framed : null;
-            onAccepted(attempt, answer.incarnation());
+            snapshotAddress = reply.frames() >= HandshakeReply.SNAPSHOTS ? attempt.framed : null;
+            onAccepted(attempt, reply.incarnation());
         } else if (attempt.guess != null) {
-            // Whoever listens there is not known to be the peer, so its refusal means nothing.
-            abandon(attempt, "it is not at " + attempt.guess.getHostAddress() + " either");
+            // The node at a guessed address may not be the peer, so its refusal means nothing.
+            abandon(attempt, "the peer is not at " + attempt.guess.getHostAddress() + " either");
         } else {
-            // Another node may have got the peer's IP address: the next attempt looks the name up again.
+            // Another node may have taken over the peer's IP address, so the next attempt resolves the name again.
             dialer.discard(attempt.target, attempt.channel);
             onRefused(attempt, verdict);
         }
     }
 
     private boolean mayUseFrames(Attempt attempt) {
-        return attempt.framed == null && !framesFailed && dialer.opensFrames();
+        return attempt.framed == null && !framesFailed && dialer.supportsFrames();
     }
 
     private void onAccepted(Attempt attempt, long incarnation) {
@@ -243,19 +244,19 @@ public final class StreamLink extends PeerLink {
             dialer.redirect(attempt.target, attempt.guess);
         }
         lastRefusal = Verdict.ACCEPTED;
-        arrived();
+        markConnected();
         config.listener.connected(peer, incarnation);
         caughtUp();
         attempt.call.request(1);
         pump();
     }
 
-    private void onSignOfLife(Attempt attempt, HandshakeReply answer) {
-        if (answer.verdict().isAccepted()) {
-            healthy();
+    private void onKeepalive(Attempt attempt, HandshakeReply reply) {
+        if (reply.verdict().isAccepted()) {
+            markHealthy();
             attempt.call.request(1);
         } else {
-            onRefused(attempt, answer.verdict());
+            onRefused(attempt, reply.verdict());
         }
     }
 
@@ -271,28 +272,28 @@ public final class StreamLink extends PeerLink {
         }
         if (attempt == current) {
             disconnect("refused");
-            tryAgain();
+            scheduleRetry();
         }
     }
 
-    private void abandon(Attempt attempt, String trouble) {
+    private void abandon(Attempt attempt, String reason) {
         if (attempt == current) {
-            disconnect(trouble);
-            lost(attempt, trouble);
+            disconnect(reason);
+            lost(attempt, reason);
         }
     }
 
-    private void lost(Attempt attempt, String trouble) {
+    private void lost(Attempt attempt, String reason) {
         framesFailed = attempt.framed != null && attempt.guess == null && !attempt.accepted;
         snapshotAddress = null;
-        lost(trouble);
+        lost(reason);
     }
 
-    private void onSilent(Attempt attempt) {
+    private void onSilenceTimeout(Attempt attempt) {
         if (attempt == current) {
-            // Nobody may be at the other end of this connection: the next attempt gets another one.
+            // The connection may be dead, so the next attempt uses a new one.
             dialer.discard(attempt.target, attempt.channel);
-            abandon(attempt, "no sign of life for " + config.silenceTimeout.toMillis() + " ms");
+            abandon(attempt, "no keepalive for " + config.silenceTimeout.toMillis() + " ms");
         }
     }
 
@@ -303,18 +304,18 @@ public final class StreamLink extends PeerLink {
         if (attempt == current) {
             current = null;
             attempt.end();
-            lost(attempt, status.isOk() ? "it ended the stream" : Statuses.text(status));
+            lost(attempt, status.isOk() ? "the peer ended the stream" : Statuses.text(status));
         }
     }
 
-    /** One call. Its callbacks come on the network's threads. */
+    /** One connection attempt and its call. The callbacks run on the event loops. */
     private final class Attempt extends ClientCall.Listener<byte[]> {
         final String target;
         final ManagedChannel channel;
         final ClientCall<Payload, byte[]> call;
         final Watchdog watchdog;
 
-        /** Where the connection leads if it carries frames; null if it is gRPC's. */
+        /** The remote address of a frame connection; null for gRPC. */
         final @Nullable SocketAddress framed;
 
         /** The IP address that is tried in place of the peer's name; usually null. */
@@ -333,7 +334,8 @@ public final class StreamLink extends PeerLink {
             this.target = target;
             this.channel = channel;
             this.call = call;
-            this.watchdog = new Watchdog(scheduler, config.silenceTimeout, () -> serial.execute(() -> onSilent(this)));
+            this.watchdog =
+                    new Watchdog(scheduler, config.silenceTimeout, () -> serial.execute(() -> onSilenceTimeout(this)));
         }
 
         void end() {
@@ -345,7 +347,7 @@ public final class StreamLink extends PeerLink {
 
         @Override
         public void onMessage(byte[] bytes) {
-            serial.execute(() -> onAnswer(this, bytes));
+            serial.execute(() -> onReply(this, bytes));
         }
 
         @Override

@@ -2,10 +2,10 @@ package dev.coracle.transport.grpc.internal.support;
 
 import dev.coracle.raft.RandomSource;
 
-/** How long to wait before the next attempt: doubling, with a random half so that nodes do not come in step. */
+/** Exponential backoff between retries. Half of each delay is random, so that nodes do not retry in step. */
 public final class Backoff {
     static final int FIRST_MILLIS = 100;
-    static final int LONGEST_MILLIS = 2_000;
+    static final int MAX_MILLIS = 2_000;
 
     private final RandomSource random;
     private int nextMillis = FIRST_MILLIS;
@@ -14,14 +14,14 @@ public final class Backoff {
         this.random = random;
     }
 
-    /** The next wait. */
+    /** Returns the next delay and doubles the one after it, up to the maximum. */
     public int nextDelayMillis() {
         int half = nextMillis / 2;
-        nextMillis = Math.min(2 * nextMillis, LONGEST_MILLIS);
+        nextMillis = Math.min(2 * nextMillis, MAX_MILLIS);
         return half + random.next(half + 1);
     }
 
-    /** Starts again with short waits, because it went well. */
+    /** Returns to the shortest delay, after a success. */
     public void reset() {
         nextMillis = FIRST_MILLIS;
     }

@@ -22,15 +22,15 @@ public final class NetworkThreads {
     /** Runs the handlers of incoming requests, which the application can block. */
     public final ThreadPoolExecutor handlers = DaemonThreads.pool("coracle-call", CALL_THREADS);
 
-    /** Hands answers to their callers, whose codecs can block. */
-    public final ThreadPoolExecutor answers = DaemonThreads.pool("coracle-call-answer", CALL_THREADS);
+    /** Delivers replies to their callers, whose codecs can block. */
+    public final ThreadPoolExecutor replies = DaemonThreads.pool("coracle-call-answer", CALL_THREADS);
 
-    /** Sends frames, and fails calls, also at their deadlines. Runs no handler, no caller's codec and no look-up. */
+    /** Sends frames and fails calls, including timeouts. Never runs a handler, a caller's codec or a DNS look-up. */
     public final ThreadPoolExecutor control = DaemonThreads.pool("coracle-call-control", CONTROL_THREADS);
 
-    private final List<ThreadPoolExecutor> pools = List.of(handlers, answers, control);
+    private final List<ThreadPoolExecutor> pools = List.of(handlers, replies, control);
 
-    /** Ends requests whose time is up. Its thread begins with the first one. */
+    /** Fires the deadlines of requests. Its thread starts with the first task. */
     public final Scheduler timer = new Scheduler("coracle-call-timer");
 
     public NetworkThreads(int ioThreads) {
@@ -38,15 +38,15 @@ public final class NetworkThreads {
     }
 
     /**
-     * Event loops over the JDK's selectors. Netty 4.2 deprecates their class, but Netty 4.1, which many applications
-     * bring along, lacks its successor: only this method names it.
+     * Creates NIO event loops. Netty 4.2 deprecates their class, but Netty 4.1, which many applications use, lacks the
+     * replacement. Only this method refers to the class.
      */
     @SuppressWarnings("deprecation")
     private static EventLoopGroup newEventLoops(String name, int threads) {
         return new NioEventLoopGroup(threads, DaemonThreads.named(name));
     }
 
-    /** Sets who hears of errors that end a thread of calls. To be called before the first call. */
+    /** Sets the listener for errors that terminate a pool thread. Must be called before the first request. */
     public void onError(Consumer<Throwable> listener) {
         for (ThreadPoolExecutor pool : pools) {
             ThreadFactory threads = pool.getThreadFactory();
@@ -58,18 +58,18 @@ public final class NetworkThreads {
         }
     }
 
-    /** Runs a task that fails a call: at its deadline, or when the network is closed. */
+    /** Schedules a task that fails a call. It runs at the deadline, or earlier in {@link #close}. */
     public ScheduledFuture<?> atDeadline(long leftNanos, Runnable expire) {
         return timer.schedule(() -> control.execute(expire), leftNanos, TimeUnit.NANOSECONDS);
     }
 
-    /** Ends the threads. */
+    /** Stops all threads. */
     public void close(long timeoutMillis) {
         pools.forEach(ThreadPoolExecutor::shutdown);
         pools.forEach(pool -> Waiting.upTo(timeoutMillis / pools.size(), pool::awaitTermination));
         var ended = eventLoops.shutdownGracefully(0, timeoutMillis, TimeUnit.MILLISECONDS);
         Waiting.upTo(timeoutMillis, ended::await);
-        // Calls that are still open have their answers behind a blocked thread. Their deadlines are brought forward.
+        // Calls that are still pending have their replies queued behind a blocked thread. Expire them now.
         List.copyOf(timer.getQueue()).forEach(Runnable::run);
         timer.shutdownNow();
     }

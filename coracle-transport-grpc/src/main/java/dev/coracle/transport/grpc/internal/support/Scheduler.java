@@ -14,12 +14,12 @@ public final class Scheduler extends ScheduledThreadPoolExecutor {
         setContinueExistingPeriodicTasksAfterShutdownPolicy(false);
     }
 
-    /** Runs a task a little later. It must not throw: nobody would notice. */
+    /** Runs a task after a delay. The task must not throw, because the exception would be lost. */
     public void later(Runnable task, long delayMillis) {
         ScheduledFuture<?> unused = schedule(task, delayMillis);
     }
 
-    /** The same for one that may be cancelled. */
+    /** Like {@link #later}, for a task that may be cancelled. */
     public ScheduledFuture<?> schedule(Runnable task, long delayMillis) {
         return schedule(task, delayMillis, TimeUnit.MILLISECONDS);
     }

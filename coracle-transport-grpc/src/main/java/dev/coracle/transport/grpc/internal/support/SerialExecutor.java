@@ -8,15 +8,15 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs tasks one after the other, in their order, on the threads of another executor. */
+/** Runs tasks one at a time, in submission order, on the threads of another executor. */
 public final class SerialExecutor implements Executor {
     private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
 
     private final Executor threads;
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
 
-    /** How many tasks have not ended. */
-    private final AtomicInteger open = new AtomicInteger();
+    /** The number of queued or running tasks. */
+    private final AtomicInteger pending = new AtomicInteger();
 
     public SerialExecutor(Executor threads) {
         this.threads = threads;
@@ -25,11 +25,11 @@ public final class SerialExecutor implements Executor {
     @Override
     public void execute(Runnable task) {
         tasks.add(task);
-        if (open.getAndIncrement() == 0) {
+        if (pending.getAndIncrement() == 0) {
             try {
                 threads.execute(this::runAll);
             } catch (RejectedExecutionException e) {
-                // The transport is closing, and the last tasks still have to give back what they hold.
+                // The transport is closing, but the last tasks must still release their resources.
                 runAll();
             }
         }
@@ -41,9 +41,9 @@ public final class SerialExecutor implements Executor {
             try {
                 task.run();
             } catch (Throwable e) {
-                // Nothing that one task throws keeps the others from running.
+                // A failing task must not prevent the others from running.
                 LOG.error("a task failed", e);
             }
-        } while (open.decrementAndGet() > 0);
+        } while (pending.decrementAndGet() > 0);
     }
 }

@@ -10,72 +10,73 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets so many bytes pass in a second, over all who ask; who must wait is served in turn. Instead of looking at a clock
- * it gets its share many times a second while it is in use, and saves up a little, so that a late share costs nothing.
+ * A token bucket that limits the bytes per second of all its users, and serves waiters in order. It reads no clock:
+ * while in use, a timer refills it many times a second. The bucket holds several refills, so that a late one costs no
+ * throughput.
  */
 public final class Throttle {
-    static final int SHARES_PER_SECOND = 100;
+    static final int REFILLS_PER_SECOND = 100;
 
-    /** How many shares may be saved up. */
-    static final int MOST_SHARES = 10;
+    /** The capacity of the bucket, in refills. */
+    static final int MAX_REFILLS = 10;
 
-    private record Waiter(long bytes, Runnable then) {}
+    private record Waiter(long bytes, Runnable onGranted) {}
 
     private final ScheduledExecutorService scheduler;
     private final long bytesPerSecond;
 
-    /** As many as there are transfers at most. */
+    /** Holds at most one waiter per transfer. */
     private final Deque<Waiter> waiting = new ArrayDeque<>();
 
-    /** What may pass, in parts of a byte, {@link #SHARES_PER_SECOND} of them; below 0 after more than that has passed. */
-    private long allowance;
+    /** The balance, at {@link #REFILLS_PER_SECOND} tokens per byte. Negative after a grant that exceeded it. */
+    private long tokens;
 
     private @Nullable ScheduledFuture<?> refilling;
 
-    /** A limit of bytes a second; 0 for none. */
+    /** @param bytesPerSecond the limit, or 0 for none */
     public Throttle(ScheduledExecutorService scheduler, long bytesPerSecond) {
         this.scheduler = scheduler;
         this.bytesPerSecond = bytesPerSecond;
-        this.allowance = MOST_SHARES * bytesPerSecond;
+        this.tokens = MAX_REFILLS * bytesPerSecond;
     }
 
     /**
-     * Asks for some bytes to pass, whatever their number.
+     * Asks for permission to transfer any number of bytes.
      *
-     * @param then if they may not pass now, is called once they may; it must not wait for anything
-     * @return whether they may pass now
+     * @param onGranted called later if permission is not granted now; it must not block
+     * @return whether permission is granted now
      */
-    public synchronized boolean pass(long bytes, Runnable then) {
+    public synchronized boolean acquire(long bytes, Runnable onGranted) {
         if (bytesPerSecond == 0) {
             return true;
         }
         if (refilling == null) {
-            long periodNanos = TimeUnit.SECONDS.toNanos(1) / SHARES_PER_SECOND;
+            long periodNanos = TimeUnit.SECONDS.toNanos(1) / REFILLS_PER_SECOND;
             refilling = scheduler.scheduleAtFixedRate(this::refill, periodNanos, periodNanos, TimeUnit.NANOSECONDS);
         }
-        if (waiting.isEmpty() && allowance > 0) {
-            allowance -= bytes * SHARES_PER_SECOND;
+        if (waiting.isEmpty() && tokens > 0) {
+            tokens -= bytes * REFILLS_PER_SECOND;
             return true;
         }
-        waiting.addLast(new Waiter(bytes, then));
+        waiting.addLast(new Waiter(bytes, onGranted));
         return false;
     }
 
-    /** Adds a share. */
+    /** Adds one refill and serves the waiters that it covers. */
     void refill() {
-        List<Runnable> passing = new ArrayList<>();
+        List<Runnable> granted = new ArrayList<>();
         synchronized (this) {
-            allowance = Math.min(allowance + bytesPerSecond, MOST_SHARES * bytesPerSecond);
-            while (allowance > 0 && !waiting.isEmpty()) {
+            tokens = Math.min(tokens + bytesPerSecond, MAX_REFILLS * bytesPerSecond);
+            while (tokens > 0 && !waiting.isEmpty()) {
                 Waiter next = waiting.removeFirst();
-                allowance -= next.bytes * SHARES_PER_SECOND;
-                passing.add(next.then);
+                tokens -= next.bytes * REFILLS_PER_SECOND;
+                granted.add(next.onGranted);
             }
-            if (allowance == MOST_SHARES * bytesPerSecond && refilling != null) {
+            if (tokens == MAX_REFILLS * bytesPerSecond && refilling != null) {
                 refilling.cancel(false);
                 refilling = null;
             }
         }
-        passing.forEach(Runnable::run);
+        granted.forEach(Runnable::run);
     }
 }

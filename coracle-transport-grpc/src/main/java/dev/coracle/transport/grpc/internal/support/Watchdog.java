@@ -7,43 +7,43 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Calls back once nothing has progressed for a while. It looks at a counter a few times within the limit instead of
- * stamping times, so that progress costs next to nothing.
+ * Runs a callback when there has been no progress for a timeout. It polls a counter a few times per timeout instead of
+ * recording timestamps, which makes reporting progress very cheap.
  */
 public final class Watchdog {
-    private static final int LOOKS = 4;
+    private static final int CHECKS_PER_TIMEOUT = 4;
 
     private final AtomicLong progress = new AtomicLong();
     private final Runnable onStall;
-    private final ScheduledFuture<?> looking;
+    private final ScheduledFuture<?> checks;
 
-    // Touched only by one look after the other.
-    private long seen;
-    private int looksWithoutProgress;
+    // Used only by the checks, which run sequentially.
+    private long lastProgress;
+    private int checksWithoutProgress;
 
-    /** Starts to watch. A stall is noticed at the limit or up to a quarter later. */
-    public Watchdog(ScheduledExecutorService scheduler, Duration limit, Runnable onStall) {
+    /** Starts watching. A stall is detected at the timeout, or up to a quarter of it later. */
+    public Watchdog(ScheduledExecutorService scheduler, Duration timeout, Runnable onStall) {
         this.onStall = onStall;
-        long period = Math.max(1, limit.toNanos() / LOOKS);
-        looking = scheduler.scheduleWithFixedDelay(this::look, period, period, TimeUnit.NANOSECONDS);
+        long period = Math.max(1, timeout.toNanos() / CHECKS_PER_TIMEOUT);
+        checks = scheduler.scheduleWithFixedDelay(this::check, period, period, TimeUnit.NANOSECONDS);
     }
 
-    /** Something moved. Any thread may call. */
+    /** Reports progress. Thread-safe. */
     public void progressed() {
         progress.incrementAndGet();
     }
 
-    /** Watches no longer. Any thread may call, several times. */
+    /** Stops watching. Thread-safe and idempotent. */
     public void stop() {
-        looking.cancel(false);
+        checks.cancel(false);
     }
 
-    private void look() {
+    private void check() {
         long now = progress.get();
-        if (now != seen) {
-            seen = now;
-            looksWithoutProgress = 0;
-        } else if (++looksWithoutProgress == LOOKS) {
+        if (now != lastProgress) {
+            lastProgress = now;
+            checksWithoutProgress = 0;
+        } else if (++checksWithoutProgress == CHECKS_PER_TIMEOUT) {
             stop();
             onStall.run();
         }

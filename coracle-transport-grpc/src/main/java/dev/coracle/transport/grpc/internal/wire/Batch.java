@@ -11,18 +11,18 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Messages that travel together.
+ * The Raft messages of one frame.
  *
- * @param notes what the nodes tell each other beside them; versions that know none skip them
+ * @param notes auxiliary data that nodes exchange along with messages; versions without notes skip them
  */
 public record Batch(long group, List<Message> messages, List<byte[]> notes) {
-    /** More bytes than a batch needs beside its messages, and than a message needs beside its one entry. */
+    /** An upper bound for the size of a batch without its messages, and of a message without its single entry. */
     public static final int OVERHEAD_BYTES = 1024;
 
-    /** More bytes than a message needs within a batch beside its own: a tag and a length. */
+    /** An upper bound for the tag and the length that precede each message in a batch. */
     public static final int MESSAGE_OVERHEAD_BYTES = 6;
 
-    /** Batches of one dialect's messages. */
+    /** The codec for batches in one dialect. */
     public static final class Format extends Codec<Batch> {
         private final Codec<Message> codec;
         private final int maxMessages;

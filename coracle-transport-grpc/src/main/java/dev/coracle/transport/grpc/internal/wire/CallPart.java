@@ -12,50 +12,50 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request or its answer, which share a frame with others. The first frame of a caller has a part without a payload, whose
- * number is the longest frame that the caller takes; a node answers that with an empty frame.
+ * A request or a reply that shares a frame with others. A caller's first frame has one part without a payload, whose
+ * number is the largest frame that the caller accepts. The node acknowledges it with an empty frame.
  *
- * @param number the same for a request and its answer
- * @param code how the request ended, as gRPC numbers it; 0 in a request
- * @param refused whether the node refused the request, so that nothing was done
- * @param text what the node says of a request that was not answered
- * @param payload a {@link CallRequest}, or the bytes of the answer
+ * @param number matches a reply to its request
+ * @param code the gRPC status code of a reply; 0 in a request
+ * @param refused whether the node refused the request without executing it
+ * @param text the description of a failure
+ * @param payload a {@link CallRequest}, or the bytes of the reply
  * @param release run when the part has been written to the socket or discarded; not on the wire
  */
 public record CallPart(long number, int code, boolean refused, String text, byte[] payload, Runnable release) {
-    /** A frame with several parts is no longer than this. */
+    /** The size limit of a frame with more than one part. */
     public static final int FRAME_BYTES = 48 << 10;
 
-    /** The release of a part whose memory is not counted. */
-    public static final Runnable NOTHING = () -> {};
+    /** The release action of a part whose memory is not counted. */
+    public static final Runnable NO_RELEASE = () -> {};
 
-    /** More bytes than a part needs beside its payload and its text. */
+    /** An upper bound for the size of a part without its payload and text. */
     private static final int OVERHEAD_BYTES = 40;
 
-    /** More parts than fit into a frame that has several. */
-    private static final int MOST_PARTS = FRAME_BYTES / OVERHEAD_BYTES;
+    /** An upper bound for the number of parts in a frame. */
+    private static final int MAX_PARTS = FRAME_BYTES / OVERHEAD_BYTES;
 
-    /** The most bytes of a character. */
-    private static final int MOST_CHARACTER_BYTES = 3;
+    /** The most bytes that one {@code char} needs in UTF-8. */
+    private static final int MAX_CHARACTER_BYTES = 3;
 
     public static CallPart request(long number, byte[] payload) {
-        return new CallPart(number, 0, false, "", payload, NOTHING);
+        return new CallPart(number, 0, false, "", payload, NO_RELEASE);
     }
 
-    public static CallPart answer(long number, Status status, boolean refused, byte @Nullable [] payload) {
-        return answer(number, status, refused, payload, NOTHING);
+    public static CallPart reply(long number, Status status, boolean refused, byte @Nullable [] payload) {
+        return reply(number, status, refused, payload, NO_RELEASE);
     }
 
-    public static CallPart answer(
+    public static CallPart reply(
             long number, Status status, boolean refused, byte @Nullable [] payload, Runnable release) {
         String text = status.getDescription() == null ? "" : status.getDescription();
         return new CallPart(
                 number, status.getCode().value(), refused, text, payload == null ? new byte[0] : payload, release);
     }
 
-    /** The most that it takes in a frame. */
+    /** An upper bound for the encoded size. */
     public long maxBytes() {
-        return OVERHEAD_BYTES + payload.length + (long) MOST_CHARACTER_BYTES * text.length();
+        return OVERHEAD_BYTES + payload.length + (long) MAX_CHARACTER_BYTES * text.length();
     }
 
     public Status status() {
@@ -89,11 +89,11 @@ public record CallPart(long number, int code, boolean refused, String text, byte
                     default -> in.skip();
                 }
             }
-            return new CallPart(part, (int) Math.min(code, Integer.MAX_VALUE), refused, text, payload, NOTHING);
+            return new CallPart(part, (int) Math.min(code, Integer.MAX_VALUE), refused, text, payload, NO_RELEASE);
         }
     };
 
-    /** The parts of one frame. */
+    /** The codec for all parts of one frame. */
     public static final Codec<List<CallPart>> CODEC = new Codec<>(Presence.IMPLICIT) {
         @Override
         protected void write(List<CallPart> parts, ProtobufWriter out) throws IOException {
@@ -106,8 +106,8 @@ public record CallPart(long number, int code, boolean refused, String text, byte
         protected List<CallPart> read(ProtobufReader in) throws CodecException {
             List<CallPart> parts = new ArrayList<>();
             for (int number = in.next(); number != 0; number = in.next()) {
-                if (number == 1 && parts.size() == MOST_PARTS) {
-                    throw new CodecException("CallParts.part", 0, "more than " + MOST_PARTS + " in one frame");
+                if (number == 1 && parts.size() == MAX_PARTS) {
+                    throw new CodecException("CallParts.part", 0, "more than " + MAX_PARTS + " in one frame");
                 } else if (number == 1) {
                     parts.add(in.message(PART, "CallParts.part"));
                 } else {

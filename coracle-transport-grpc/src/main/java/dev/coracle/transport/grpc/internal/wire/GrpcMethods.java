@@ -16,43 +16,45 @@ import java.io.UncheckedIOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Every method on the port. What leaves is a {@link Payload}, what arrives is bytes: they are decoded by the one who
- * handles them, so that damaged ones are answered with a text and not by gRPC's logging.
+ * The descriptors of Coracle's gRPC methods. They send a {@link Payload} and receive raw bytes. Handlers decode the
+ * bytes themselves, so that a malformed message gets an error reply instead of being logged by gRPC.
  */
 public final class GrpcMethods {
-    /** The service of our own nodes. */
+    /** The name of the service between Coracle nodes. */
     public static final String PEER_SERVICE = "coracle.Peer";
 
-    /** A stream of batches to a peer, a {@link Handshake} before them; back come {@link HandshakeReply}s. */
+    /** Sends a {@link Handshake} and then batches; returns a stream of {@link HandshakeReply} messages. */
     public static final Method MESSAGES = new Method(PEER_SERVICE, "Messages", MethodType.BIDI_STREAMING);
 
-    /** A {@link SnapshotHead} and {@link SnapshotChunk}s to a peer; back comes a {@link SnapshotReply} to each end. */
+    /**
+     * Sends a {@link SnapshotHead} and chunks; returns a {@link SnapshotReply} after the head and after the last chunk.
+     */
     public static final Method SNAPSHOT = new Method(PEER_SERVICE, "Snapshot", MethodType.BIDI_STREAMING);
 
-    /** A {@link CallRequest}; back come the bytes of the answer. */
+    /** Sends a {@link CallRequest}; returns the bytes of the reply. */
     public static final Method CALL = new Method(PEER_SERVICE, "Call", MethodType.UNARY);
 
     private GrpcMethods() {}
 
-    /** A method as its caller and as its server see it. */
+    /** The client's and the server's descriptor of one method. */
     public static final class Method {
         public final MethodDescriptor<Payload, byte[]> client;
         public final MethodDescriptor<byte[], Payload> server;
 
         public Method(String service, String name, MethodType type) {
             String fullName = MethodDescriptor.generateFullMethodName(service, name);
-            client = MethodDescriptor.newBuilder(new Outbound(), new Inbound())
+            client = MethodDescriptor.newBuilder(new PayloadMarshaller(), new BytesMarshaller())
                     .setType(type)
                     .setFullMethodName(fullName)
                     .build();
-            server = MethodDescriptor.newBuilder(new Inbound(), new Outbound())
+            server = MethodDescriptor.newBuilder(new BytesMarshaller(), new PayloadMarshaller())
                     .setType(type)
                     .setFullMethodName(fullName)
                     .build();
         }
     }
 
-    private static final class Outbound implements MethodDescriptor.Marshaller<Payload> {
+    private static final class PayloadMarshaller implements MethodDescriptor.Marshaller<Payload> {
         @Override
         public InputStream stream(Payload payload) {
             return new PayloadStream(payload);
@@ -60,21 +62,21 @@ public final class GrpcMethods {
 
         @Override
         public Payload parse(InputStream stream) {
-            throw Check.unreachable("payloads only leave");
+            throw Check.unreachable("payloads are only sent");
         }
     }
 
-    private static final class Inbound implements MethodDescriptor.Marshaller<byte[]> {
+    private static final class BytesMarshaller implements MethodDescriptor.Marshaller<byte[]> {
         @Override
         public InputStream stream(byte[] bytes) {
-            throw Check.unreachable("bytes only arrive");
+            throw Check.unreachable("byte arrays are only received");
         }
 
         @Override
         public byte[] parse(InputStream stream) {
             try {
                 if (!(stream instanceof KnownLength)) {
-                    // Compressed by somebody else's client; gRPC ends the stream at the size limit.
+                    // A third-party client compressed the message. gRPC ends the stream at the size limit.
                     return stream.readAllBytes();
                 }
                 byte[] bytes = new byte[stream.available()];
@@ -87,7 +89,7 @@ public final class GrpcMethods {
         }
     }
 
-    /** The form in which gRPC wants a payload. It drains it; reading is for whoever does not. */
+    /** Presents a payload as the stream that gRPC expects. gRPC drains it; the read methods are a fallback. */
     private static final class PayloadStream extends InputStream implements Drainable, KnownLength {
         private static final int BUFFER_BYTES = 4096;
 
@@ -101,10 +103,10 @@ public final class GrpcMethods {
 
         @Override
         public int drainTo(OutputStream target) throws IOException {
-            Check.that(rest == null && !drained, "a payload leaves once");
+            Check.that(rest == null && !drained, "a payload is written only once");
             drained = true;
             int size = payload.size();
-            // What is longer than the buffer, the data of an entry for example, goes past it.
+            // Fields larger than the buffer, such as an entry's data, bypass it.
             CodedOutputStream out = CodedOutputStream.newInstance(target, Math.max(1, Math.min(size, BUFFER_BYTES)));
             payload.writeTo(out);
             out.flush();

@@ -11,32 +11,32 @@ import dev.coracle.transport.grpc.Verdict;
 import java.io.IOException;
 
 /**
- * The answer to a {@link Handshake}. On a stream of messages it is repeated as a sign of life.
+ * The reply to a {@link Handshake}. On a message stream it is repeated as a keepalive.
  *
- * @param verdict accepted, or what differs
+ * @param verdict acceptance, or the reason for the refusal
  * @param incarnation the identity of the receiver's data directory
- * @param frames what may come by a frame connection, too: {@link #MESSAGES}, {@link #SNAPSHOTS} or, as the first
- *     released versions say, nothing
+ * @param frames the level of support for frame connections: {@link #MESSAGES}, {@link #SNAPSHOTS}, or 0 for none, as in
+ *     the first release
  */
 public record HandshakeReply(Verdict verdict, long incarnation, long frames) {
-    /** Messages and requests come in frames. */
+    /** Messages and requests are accepted in frames. */
     public static final long MESSAGES = 1;
 
-    /** All that, and snapshots. */
+    /** Snapshots are accepted in frames as well. */
     public static final long SNAPSHOTS = 2;
 
-    /** One that says nothing of frames. */
+    /** Creates a reply that does not offer frames. */
     public HandshakeReply(Verdict verdict, long incarnation) {
         this(verdict, incarnation, 0);
     }
 
     public static final Codec<HandshakeReply> CODEC = new Codec<>(Presence.IMPLICIT) {
         @Override
-        protected void write(HandshakeReply answer, ProtobufWriter out) throws IOException {
-            out.uint64(1, answer.verdict.isAccepted() ? 0 : numberOf(answer.verdict.code()));
-            out.string(2, answer.verdict.text());
-            out.uint64(3, answer.incarnation);
-            out.uint64(4, answer.frames);
+        protected void write(HandshakeReply reply, ProtobufWriter out) throws IOException {
+            out.uint64(1, reply.verdict.isAccepted() ? 0 : numberOf(reply.verdict.code()));
+            out.string(2, reply.verdict.text());
+            out.uint64(3, reply.incarnation);
+            out.uint64(4, reply.frames);
         }
 
         @Override
@@ -47,10 +47,10 @@ public record HandshakeReply(Verdict verdict, long incarnation, long frames) {
             long frames = 0;
             for (int number = in.next(); number != 0; number = in.next()) {
                 switch (number) {
-                    case 1 -> code = in.counter("Answer.code");
-                    case 2 -> text = in.string("Answer.text");
-                    case 3 -> incarnation = in.uint64("Answer.incarnation");
-                    case 4 -> frames = in.counter("Answer.frames");
+                    case 1 -> code = in.counter("HandshakeReply.code");
+                    case 2 -> text = in.string("HandshakeReply.text");
+                    case 3 -> incarnation = in.uint64("HandshakeReply.incarnation");
+                    case 4 -> frames = in.counter("HandshakeReply.frames");
                     default -> in.skip();
                 }
             }
@@ -76,7 +76,9 @@ public record HandshakeReply(Verdict verdict, long incarnation, long frames) {
         };
     }
 
-    /** The one with a number; {@link RefusalCode#OTHER} for one that only a newer version knows, which is a refusal still. */
+    /**
+     * The code for a number. An unknown number, from a newer version, is still a refusal: {@link RefusalCode#OTHER}.
+     */
     private static RefusalCode codeOf(long number) {
         for (RefusalCode code : RefusalCode.values()) {
             if (numberOf(code) == number) {

@@ -5,26 +5,26 @@ import dev.coracle.codec.Codec;
 import dev.coracle.codec.Measured;
 import java.io.IOException;
 
-/** Bytes on their way out, written only when gRPC takes them, straight into its buffers. */
+/** An outgoing message that is serialised on demand, directly into the connection's buffers. */
 public interface Payload {
-    /** Nothing. */
+    /** A payload of zero bytes. */
     Payload EMPTY = of(new byte[0]);
 
     /** The exact number of bytes. */
     int size();
 
-    /** Writes them. */
+    /** Writes exactly {@link #size} bytes. */
     void writeTo(CodedOutputStream out) throws IOException;
 
     /** Called by a frame connection that has written the bytes to its socket, or has discarded them. */
     default void release() {}
 
-    /** A value in its codec's bytes. */
+    /** A value, encoded with its codec. */
     static <T> Payload of(Codec<T> codec, T value) {
         return of(codec, value, () -> {});
     }
 
-    /** The same, with what {@link #release} does. */
+    /** An encoded value with an action for {@link #release}. */
     static <T> Payload of(Codec<T> codec, T value, Runnable release) {
         Measured<T> measured = codec.measure(value);
         return new Payload() {
@@ -45,7 +45,7 @@ public interface Payload {
         };
     }
 
-    /** Bytes as they are; they must not be changed afterwards. */
+    /** Wraps an array, which must not be modified afterwards. */
     static Payload of(byte[] bytes) {
         return new Payload() {
             @Override

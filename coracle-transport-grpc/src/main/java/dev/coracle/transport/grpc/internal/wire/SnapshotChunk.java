@@ -9,11 +9,11 @@ import dev.coracle.raft.Bytes;
 import java.io.IOException;
 
 /**
- * A piece of a snapshot's data, or its end.
+ * A chunk of a snapshot's data, or the end marker.
  *
- * @param end whether this is the end, which carries no data
- * @param checksum at the end, the CRC32C of all data
- * @param position how many bytes of data come before it: as many as the receiver has, or none if it is to begin anew
+ * @param end whether this is the end marker, which carries no data
+ * @param checksum in the end marker, the CRC32C of all data
+ * @param position the offset in the data: the number of bytes that the receiver has, or 0 to restart the transfer
  */
 public record SnapshotChunk(Bytes data, boolean end, long checksum, long position) {
     public static final Codec<SnapshotChunk> CODEC = new Codec<>(Presence.IMPLICIT) {

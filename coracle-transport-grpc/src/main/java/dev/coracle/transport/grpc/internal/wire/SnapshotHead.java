@@ -10,9 +10,9 @@ import dev.coracle.transport.grpc.Handshake;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** What comes before a snapshot's data: who sends it, the message that it belongs to, the number of bytes. */
+/** The first message of a snapshot transfer: the sender's handshake, the Raft message and the size of the data. */
 public record SnapshotHead(Handshake handshake, Message message, long sizeBytes) {
-    /** Heads with one dialect's messages. */
+    /** The codec for heads in one dialect. */
     public static final class Format extends Codec<SnapshotHead> {
         private final Codec<Message> codec;
 
@@ -42,10 +42,10 @@ public record SnapshotHead(Handshake handshake, Message message, long sizeBytes)
                 }
             }
             if (handshake == null) {
-                throw in.malformed("SnapshotHead.handshake", "it must be there");
+                throw in.malformed("SnapshotHead.handshake", "the field is required");
             }
             if (message == null) {
-                throw in.malformed("SnapshotHead.message", "it must be there");
+                throw in.malformed("SnapshotHead.message", "the field is required");
             }
             return new SnapshotHead(handshake, message, sizeBytes);
         }

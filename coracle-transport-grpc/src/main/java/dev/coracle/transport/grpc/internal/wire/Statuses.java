@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Translates gRPC statuses into texts and exceptions, and holds the status texts that peers recognise. */
 public final class Statuses {
-    /** What a node says to its peers when it ends in good order, and before it takes messages. */
+    /** Sent to peers at an orderly shutdown. They compare this text and {@link #STARTING} to choose a log level. */
     public static final String CLOSING = "the node is closing";
 
     public static final String STARTING = "the node is starting";
@@ -16,10 +16,10 @@ public final class Statuses {
     private Statuses() {}
 
     /**
-     * What a status means to the caller.
+     * Converts the status of a failed call into the caller's exception.
      *
-     * @param refused whether the node marked it as a refusal
-     * @param sent whether the request was handed to a connection
+     * @param refused whether the node marked the status as a refusal
+     * @param sent whether the request was written to a connection
      */
     public static CallException toException(Status status, boolean refused, boolean sent, String address) {
         String text = address + ": " + text(status);
@@ -40,7 +40,7 @@ public final class Statuses {
         }
         return switch (status.getCode()) {
             case DEADLINE_EXCEEDED -> new CallException(CallException.Kind.DEADLINE, sent, text);
-            // Broken off somewhere between the two, or in the middle of the work.
+            // The call was aborted in transit or during its execution.
             case UNAVAILABLE, CANCELLED, UNKNOWN, INTERNAL, RESOURCE_EXHAUSTED, DATA_LOSS ->
                 new CallException(CallException.Kind.UNREACHABLE, sent, text);
             case UNIMPLEMENTED -> new CallException(CallException.Kind.UNKNOWN_METHOD, false, text);
@@ -48,10 +48,10 @@ public final class Statuses {
         };
     }
 
-    /** A status as one line: its description, or its cause where gRPC says more there. */
+    /** Formats a status as one line: its description, with its cause where that adds information. */
     public static String text(Status status) {
         if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
-            // gRPC tells by the nanosecond what it did meanwhile.
+            // gRPC's own description is a trace of internal timings.
             return "no answer in time";
         }
         String description = status.getDescription();
@@ -71,7 +71,7 @@ public final class Statuses {
         return text.lines().findFirst().orElse(text);
     }
 
-    /** The innermost cause that says something; empty if none does. */
+    /** The innermost message in a chain of causes, or else the class name; empty without a cause. */
     private static String reason(@Nullable Throwable cause) {
         String reason = cause == null ? "" : cause.getClass().getSimpleName();
         for (Throwable next = cause; next != null; next = next.getCause()) {

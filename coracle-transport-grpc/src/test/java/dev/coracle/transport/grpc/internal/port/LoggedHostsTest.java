@@ -7,13 +7,13 @@ import org.junit.jupiter.api.Test;
 
 class LoggedHostsTest {
     @Test
-    void eachHostIsNewsOnce() throws Exception {
+    void eachHostIsAddedOnce() throws Exception {
         LoggedHosts hosts = new LoggedHosts();
-        assertThat(hosts.isNews(InetSocketAddress.createUnresolved("127.0.0.1", 1)))
+        assertThat(hosts.add(InetSocketAddress.createUnresolved("127.0.0.1", 1)))
                 .isTrue();
-        assertThat(hosts.isNews(InetSocketAddress.createUnresolved("127.0.0.1", 2)))
+        assertThat(hosts.add(InetSocketAddress.createUnresolved("127.0.0.1", 2)))
                 .isFalse();
-        assertThat(hosts.isNews(InetSocketAddress.createUnresolved("127.0.0.2", 1)))
+        assertThat(hosts.add(InetSocketAddress.createUnresolved("127.0.0.2", 1)))
                 .isTrue();
     }
 }

@@ -27,12 +27,12 @@ class PendingRepliesTest {
     private void postpone(String name, Duration patience) {
         PendingReplies.Query query = new PendingReplies.Query() {
             @Override
-            public void repeat() {
+            public void retry() {
                 events.add(name + " repeated");
             }
 
             @Override
-            public void giveUp() {
+            public void refuse() {
                 events.add(name + " refused");
                 answers.ended(this);
             }

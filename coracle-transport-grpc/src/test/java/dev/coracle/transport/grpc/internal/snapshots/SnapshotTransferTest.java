@@ -276,7 +276,7 @@ class SnapshotTransferTest {
         assertHolds(peer);
         Status status = peer.send(chunk(0, (byte) 1)).send(chunk(2, (byte) 3)).end();
         assertThat(status.getCode()).isEqualTo(Status.Code.DATA_LOSS);
-        assertThat(status.getDescription()).isEqualTo("SnapshotChunk.position: 2, but 1 bytes are here");
+        assertThat(status.getDescription()).isEqualTo("SnapshotChunk.position: 2, but 1 bytes were received");
         assertThat(RecordingInbound.next(receiving.dropped)).isEqualTo(METADATA.id());
         assertHolds(announce(b, 4));
     }

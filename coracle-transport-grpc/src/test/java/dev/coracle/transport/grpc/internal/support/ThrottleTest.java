@@ -18,7 +18,7 @@ class ThrottleTest {
     private final List<String> passed = new ArrayList<>();
 
     private void ask(Throttle throttle, long bytes, String name) {
-        if (throttle.pass(bytes, () -> passed.add(name))) {
+        if (throttle.acquire(bytes, () -> passed.add(name))) {
             passed.add(name);
         }
     }
@@ -28,8 +28,8 @@ class ThrottleTest {
         Throttle throttle = new Throttle(noTime(), 1_000_000);
         long bytes = 0;
         int chunk = 7_919;
-        for (int share = 0; share < 10 * Throttle.SHARES_PER_SECOND; share++) {
-            while (bytes < 100_000_000 && throttle.pass(chunk, () -> passed.add("one"))) {
+        for (int share = 0; share < 10 * Throttle.REFILLS_PER_SECOND; share++) {
+            while (bytes < 100_000_000 && throttle.acquire(chunk, () -> passed.add("one"))) {
                 bytes += chunk;
             }
             throttle.refill();
@@ -37,7 +37,7 @@ class ThrottleTest {
             passed.clear();
         }
         // What was saved up at the beginning, and the rest of a chunk.
-        long saved = Throttle.MOST_SHARES * 1_000_000L / Throttle.SHARES_PER_SECOND;
+        long saved = Throttle.MAX_REFILLS * 1_000_000L / Throttle.REFILLS_PER_SECOND;
         assertThat(bytes).isBetween(10_000_000L - chunk, 10_000_000 + saved + chunk);
     }
 
@@ -66,7 +66,7 @@ class ThrottleTest {
     void withoutALimitEverythingPasses() {
         Throttle throttle = new Throttle(noTime(), 0);
         for (int i = 0; i < 1_000; i++) {
-            assertThat(throttle.pass(Integer.MAX_VALUE, () -> {})).isTrue();
+            assertThat(throttle.acquire(Integer.MAX_VALUE, () -> {})).isTrue();
         }
     }
 }
