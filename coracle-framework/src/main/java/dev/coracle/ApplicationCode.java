@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
  * The methods of the thrown object are application code as well.
  */
 final class ApplicationCode {
-    private static final Logger LOG = LoggerFactory.getLogger(Raft.class);
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
     /** Messages may quote a whole command, and must fit into the headers of a response. */
     private static final int MAX_TEXT_CHARS = 800;

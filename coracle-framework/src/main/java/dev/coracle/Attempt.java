@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
  * ended. Each of them ends in a call of {@link #done}, {@link #failed} or {@link #wake}. Every failure reaches the caller
  * through {@link #end}.
  */
-final class Attempt<T extends @Nullable Object> implements SessionReply<T>, Overruns.Request {
+final class Attempt<T extends @Nullable Object> implements SessionReply<T>, OverrunWatchdog.Request {
     private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
-    private static final long LONGEST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
+    private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
 
     /** What part of the time others get less, so that its own word arrives before the caller's patience ends. */
     private static final int MARGIN = 20;
@@ -46,7 +46,7 @@ final class Attempt<T extends @Nullable Object> implements SessionReply<T>, Over
         this.task = task;
         this.deadlineNanos = deadlineNanos;
         this.outcome = outcome;
-        this.tryNanos = task.isTriedInParts() ? route.firstTryNanos() : Long.MAX_VALUE;
+        this.tryNanos = task.hasTryTimeout() ? route.firstTryNanos() : Long.MAX_VALUE;
         this.tryDeadlineNanos = deadlineNanos;
     }
 
@@ -95,10 +95,10 @@ final class Attempt<T extends @Nullable Object> implements SessionReply<T>, Over
 
     /** Takes the answer of the member that was asked. */
     void answered(byte[] answer, long leader) {
-        Wire.Answer<T> read;
+        TaskCodec.Response<T> read;
         route.overruns().enter(this);
         try {
-            read = Wire.read(answer, task);
+            read = TaskCodec.read(answer, task);
         } catch (Throwable e) {
             // Also an error of the codec: nobody else would end the request.
             if (route.overruns().exit(this)) {
@@ -123,7 +123,7 @@ final class Attempt<T extends @Nullable Object> implements SessionReply<T>, Over
     /** Keeps the deadline while the result codec runs, until the returned reply is called. A late call is ignored. */
     Reply<T> watched() {
         route.overruns().enter(this);
-        return LeaderTask.<T>reply(
+        return Replies.<T>of(
                 result -> {
                     if (route.overruns().exit(this)) {
                         done(result);
@@ -165,7 +165,7 @@ final class Attempt<T extends @Nullable Object> implements SessionReply<T>, Over
         last = failure;
         long leftNanos = deadlineNanos - route.nanoTime();
         long pause = Math.min(pauseNanos, Math.max(0, leftNanos));
-        pauseNanos = Math.min(2 * pauseNanos, LONGEST_PAUSE_NANOS);
+        pauseNanos = Math.min(2 * pauseNanos, MAX_PAUSE_NANOS);
         // The node has just heard of another leader: nothing is to be waited for.
         boolean elsewhere = failure.kind() == Failure.Kind.NOT_LEADER
                 && failure.leader() != RawNode.NONE
@@ -180,9 +180,9 @@ final class Attempt<T extends @Nullable Object> implements SessionReply<T>, Over
             case NOT_LEADER, NO_LEADER, TRANSFERRING, CHANGE_PENDING, LOST -> true;
             // A node that stops while another one leads is no obstacle; this one's end is.
             case STOPPED -> !route.hasStopped();
-            case UNKNOWN, TIMED_OUT -> task.isRepeatable() && !route.hasStopped();
+            case UNKNOWN, TIMED_OUT -> task.isIdempotent() && !route.hasStopped();
             // What may be done already must be found out; and a try that was too short says nothing of the next one.
-            case OVERLOADED, NO_SPACE -> doubt != null || (task.isTriedInParts() && hasTryEnded());
+            case OVERLOADED, NO_SPACE -> doubt != null || (task.hasTryTimeout() && hasTryEnded());
             case TOO_LARGE, REFUSED_CONFIG, REFUSED_TRANSFER, SNAPSHOT_FAILED, COMMAND_REFUSED -> false;
             case SESSION_EXPIRED, SESSION_IN_DOUBT, RESULT_GONE -> false;
         };

@@ -52,8 +52,8 @@ record BackupHead(
                 ClusterFile.State.MEMBER,
                 address,
                 List.of(),
-                ClusterFile.byId(),
-                ClusterFile.byId(),
+                Ids.byId(),
+                Ids.byId(),
                 ClusterFile.Past.NONE);
     }
 

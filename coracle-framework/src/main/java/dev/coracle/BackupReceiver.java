@@ -13,7 +13,7 @@ import java.util.concurrent.ExecutionException;
 
 /** The data of a backup, which a client fetches from a {@link BackupSender} one piece at a time. */
 final class BackupReceiver extends InputStream {
-    private static final Duration LONGEST_PIECE = Duration.ofMinutes(1);
+    private static final Duration MAX_PIECE = Duration.ofMinutes(1);
 
     /** A backup that a member holds open. */
     private record Session(Answer member, long number, BackupHead head) {}
@@ -39,7 +39,7 @@ final class BackupReceiver extends InputStream {
             // Its next snapshot begins after that one, and is handed out once the first has been read to its end.
             new BackupReceiver(calls, session).transferTo(OutputStream.nullOutputStream());
             Answer member = session.member;
-            session = await(calls.run(OperatorCalls.LONGEST_SNAPSHOT, () -> begin(calls, member)));
+            session = await(calls.run(OperatorCalls.MAX_SNAPSHOT, () -> begin(calls, member)));
         }
         try {
             Backup.write(session.head, new BackupReceiver(calls, session), entries -> {}, out);
@@ -49,7 +49,7 @@ final class BackupReceiver extends InputStream {
     }
 
     private static CompletableFuture<Session> begin(OperatorCalls calls, Answer member) {
-        byte[] request = request(BackupSender.BEGIN, OperatorCalls.LONGEST_SNAPSHOT);
+        byte[] request = request(BackupSender.BEGIN, OperatorCalls.MAX_SNAPSHOT);
         return calls.callWhileAlive(member.clusterId(), member.address(), CallKind.BACKUP, request)
                 .thenApply(Calls.decoding(member.address(), answer -> {
                     ByteReader in = new ByteReader(answer);
@@ -96,10 +96,10 @@ final class BackupReceiver extends InputStream {
 
     private void fetch() throws IOException {
         Answer member = session.member;
-        byte[] request = request(session.number, LONGEST_PIECE);
+        byte[] request = request(session.number, MAX_PIECE);
         piece = await(calls.run(
-                LONGEST_PIECE,
-                () -> calls.call(member.clusterId(), member.address(), CallKind.BACKUP, request, LONGEST_PIECE)));
+                MAX_PIECE,
+                () -> calls.call(member.clusterId(), member.address(), CallKind.BACKUP, request, MAX_PIECE)));
         position = 0;
         left -= piece.length;
         // Only a short piece, which may be empty, ends the member's session.

@@ -24,11 +24,11 @@ final class BackupSender implements AutoCloseable {
     /** The size of every piece but the last, in all versions. */
     static final int PIECE_BYTES = 1 << 20;
 
-    private static final Logger LOG = LoggerFactory.getLogger(Raft.class);
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
     private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /** More than one, so that an abandoned backup does not block the next. */
-    private static final int MOST_SESSIONS = 4;
+    private static final int MAX_SESSIONS = 4;
 
     private record Session(SnapshotStore.Source source, InputStream data, long usedNanos) {}
 
@@ -49,10 +49,6 @@ final class BackupSender implements AutoCloseable {
         this.backups = backups;
         this.clock = clock;
         this.worker = worker;
-    }
-
-    BackupSource source() {
-        return backups;
     }
 
     /** Answers a request: the number of a session, or {@link #BEGIN}. */
@@ -81,9 +77,9 @@ final class BackupSender implements AutoCloseable {
     }
 
     private void begin(BackupSource.Opened opened, Responder responder) {
-        if (sessions.size() >= MOST_SESSIONS) {
+        if (sessions.size() >= MAX_SESSIONS) {
             release(opened.source());
-            responder.refuse(Member.nameOf(opened.head().id()) + " is sending " + MOST_SESSIONS
+            responder.refuse(Ids.nameOf(opened.head().id()) + " is sending " + MAX_SESSIONS
                     + " backups already: ask another member, or later");
             return;
         }

@@ -28,7 +28,7 @@ final class BackupSource implements AutoCloseable {
     /** The content of a backup. The receiver closes the source. */
     record Opened(BackupHead head, SnapshotStore.Source source) {}
 
-    private final SnapshotRequests snapshots;
+    private final SnapshotTaker snapshots;
     private final Opener opener;
     private final Supplier<ClusterFile> file;
     private final Clock clock;
@@ -39,8 +39,7 @@ final class BackupSource implements AutoCloseable {
 
     private volatile boolean closed;
 
-    BackupSource(
-            SnapshotRequests snapshots, Opener opener, Supplier<ClusterFile> file, Clock clock, World.Worker worker) {
+    BackupSource(SnapshotTaker snapshots, Opener opener, Supplier<ClusterFile> file, Clock clock, World.Worker worker) {
         this.snapshots = snapshots;
         this.opener = opener;
         this.file = file;
@@ -57,14 +56,14 @@ final class BackupSource implements AutoCloseable {
         if (file.get().dialect() == Dialect.NATIVE) {
             open(deadlineNanos, TRIES, reply, unreadable);
         } else {
-            reply.failed(LeaderTask.refused(NO_BACKUPS));
+            reply.failed(Replies.refused(NO_BACKUPS));
         }
     }
 
     private void open(long deadlineNanos, int tries, Reply<Opened> reply, Consumer<StorageException> unreadable) {
         Consumer<StorageException> again =
                 tries > 1 ? e -> open(deadlineNanos, tries - 1, reply, unreadable) : unreadable;
-        snapshots.takeComplete(deadlineNanos, LeaderTask.onDone(reply, snapshot -> {
+        snapshots.takeComplete(deadlineNanos, Replies.onDone(reply, snapshot -> {
             openings.add(() -> open(snapshot, reply, again));
             worker.execute(this::drain);
             if (closed) {

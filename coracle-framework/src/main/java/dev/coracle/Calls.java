@@ -55,27 +55,54 @@ final class Calls {
     }
 
     /** Removes the wrapper that dependent futures add to a failure. */
-    static Throwable cause(Throwable trouble) {
-        Throwable cause = trouble.getCause();
-        return trouble instanceof CompletionException && cause != null ? cause : trouble;
+    static Throwable cause(Throwable error) {
+        Throwable cause = error.getCause();
+        return error instanceof CompletionException && cause != null ? cause : error;
     }
 
-    static String text(Throwable trouble) {
-        return Wire.failure(trouble, RawNode.NONE).text();
+    static String text(Throwable error) {
+        return failure(error, RawNode.NONE).text();
     }
 
-    static boolean is(CallException.Kind kind, Throwable trouble) {
-        return cause(trouble) instanceof CallException call && call.kind() == kind;
+    static boolean is(CallException.Kind kind, Throwable error) {
+        return cause(error) instanceof CallException call && call.kind() == kind;
     }
 
-    static boolean isOtherCluster(Throwable trouble) {
-        return cause(trouble) instanceof CallException call && call.isOtherCluster();
+    static boolean isOtherCluster(Throwable error) {
+        return cause(error) instanceof CallException call && call.isOtherCluster();
     }
 
     /** Why a call to the leader failed. Another cluster at its address only means that the leader is elsewhere. */
-    static Failure leaderFailure(Throwable trouble, long leader) {
-        return isOtherCluster(trouble)
-                ? new Failure(Failure.Kind.NO_LEADER, leader, text(trouble))
-                : Wire.failure(trouble, leader);
+    static Failure leaderFailure(Throwable error, long leader) {
+        return isOtherCluster(error)
+                ? new Failure(Failure.Kind.NO_LEADER, leader, text(error))
+                : failure(error, leader);
+    }
+
+    /** Tells whether a request got no answer because of a certificate. */
+    static boolean isUntrusted(Throwable error) {
+        return is(CallException.Kind.UNTRUSTED, error);
+    }
+
+    /** What it means that a request got no answer. */
+    static Failure failure(Throwable error, long leader) {
+        Throwable cause = cause(error);
+        String text = cause.getMessage() == null ? cause.toString() : cause.getMessage();
+        if (!(cause instanceof CallException call)) {
+            return new Failure(Failure.Kind.UNKNOWN, leader, text);
+        }
+        if (call.kind() == CallException.Kind.REFUSED || call.kind() == CallException.Kind.UNKNOWN_METHOD) {
+            return new Failure(Failure.Kind.REFUSED_CONFIG, leader, text);
+        }
+        if (call.kind() == CallException.Kind.OVERLOADED) {
+            return new Failure(Failure.Kind.OVERLOADED, leader, text);
+        }
+        if (!call.mayHaveArrived()) {
+            return new Failure(Failure.Kind.NO_LEADER, leader, text);
+        }
+        return new Failure(
+                call.kind() == CallException.Kind.DEADLINE ? Failure.Kind.TIMED_OUT : Failure.Kind.UNKNOWN,
+                leader,
+                text);
     }
 }

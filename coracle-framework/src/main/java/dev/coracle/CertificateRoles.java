@@ -82,7 +82,7 @@ record CertificateRoles(List<String> names) {
     }
 
     /** Decides about a request of raftify's service, which are those of nodes and administrators. */
-    Verdict mayCallRaftify() {
+    Verdict mayAdminister() {
         return mayCall(CallKind.STATUS);
     }
 
@@ -101,9 +101,7 @@ record CertificateRoles(List<String> names) {
                 || names.stream()
                         .anyMatch(name ->
                                 stands(name, HostPort.parse(address, "address").host()));
-        return fits
-                ? Verdict.ACCEPTED
-                : refused("the certificate is not that of " + Member.nameOf(id) + " at " + address);
+        return fits ? Verdict.ACCEPTED : refused("the certificate is not that of " + Ids.nameOf(id) + " at " + address);
     }
 
     private boolean isMember() {

@@ -74,7 +74,7 @@ final class ClientRoute extends Route {
     void close() {
         closed = true;
         targets.forEach(ClientTarget::close);
-        parked().forEach(attempt -> attempt.stop(notRunning()));
+        stopParked();
         overruns().check();
         worker.close();
         caller.close();
@@ -127,7 +127,7 @@ final class ClientRoute extends Route {
         } else if (ClusterIds.isRestored(clusterId) && doubts.getOrDefault(attempt, clusterId) != clusterId) {
             // The attempt remembers its doubt, so the caller gets an unknown outcome.
             attempt.failed(
-                    LeaderTask.refused("the cluster that may have applied the request was replaced by a restored one"));
+                    Replies.refused("the cluster that may have applied the request was replaced by a restored one"));
         } else {
             known.send(attempt, leftNanos);
         }
@@ -137,7 +137,7 @@ final class ClientRoute extends Route {
 
     /** Notes that a cluster may have applied an attempt. Any thread may call. */
     void inDoubt(Attempt<?> attempt, long clusterId) {
-        if (attempt.task().isRepeatable() && !attempt.task().isReadOnly()) {
+        if (attempt.task().isIdempotent() && !attempt.task().isReadOnly()) {
             doubts.put(attempt, clusterId);
         }
     }
@@ -175,14 +175,14 @@ final class ClientRoute extends Route {
         }
         CompletableFuture<Answer> search = ClientSearch.begin(cluster, worker, ClientSearch.Goal.LEADER, suspects);
         searches.add(search);
-        var unused = search.whenComplete((answer, trouble) -> {
+        var unused = search.whenComplete((answer, error) -> {
             searches.removeIf(CompletableFuture::isDone);
-            if (trouble instanceof ClientSearch.NoAnswerException none) {
+            if (error instanceof ClientSearch.NoAnswerException none) {
                 notFound = Calls.text(none);
                 if (none.kind() != Failure.Kind.NO_LEADER) {
                     parked().forEach(attempt -> attempt.stop(new Failure(none.kind(), RawNode.NONE, notFound)));
                 }
-            } else if (trouble == null) {
+            } else if (error == null) {
                 found(answer);
             }
         });

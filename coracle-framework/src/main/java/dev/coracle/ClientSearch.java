@@ -68,14 +68,14 @@ final class ClientSearch {
         List<String> order = cluster.addresses();
         order.sort(Comparator.comparing(cluster::awaits).thenComparingInt(suspects::indexOf));
         CompletableFuture<Answer> calls = StaggeredCalls.first(worker, order, StaggeredCalls.STEP_NANOS, search::ask);
-        var unused = calls.whenComplete((answer, trouble) -> {
-            if (trouble == null) {
+        var unused = calls.whenComplete((answer, error) -> {
+            if (error == null) {
                 search.result.complete(answer);
             } else {
-                search.exhausted(trouble);
+                search.exhausted(error);
             }
         });
-        unused = search.result.whenComplete((answer, trouble) -> calls.cancel(false));
+        unused = search.result.whenComplete((answer, error) -> calls.cancel(false));
         worker.schedule(search::settleForLess, goal.patienceNanos);
         return search.result;
     }
@@ -96,11 +96,11 @@ final class ClientSearch {
         if (failure != null) {
             return CompletableFuture.failedFuture(failure);
         }
-        return cluster.ask(address).whenComplete((answer, trouble) -> {
-            if (trouble == null) {
+        return cluster.ask(address).whenComplete((answer, error) -> {
+            if (error == null) {
                 answers.put(address, answer);
             } else {
-                failures.put(address, trouble);
+                failures.put(address, error);
             }
         });
     }
@@ -133,8 +133,8 @@ final class ClientSearch {
                         .filter(failure -> Calls.isOtherCluster(failure.getValue()))
                         .map(Map.Entry::getKey)
                         .toList();
-        var unused = cluster.followRestored(foreign, answersBefore).whenComplete((answer, trouble) -> {
-            if (trouble == null) {
+        var unused = cluster.followRestored(foreign, answersBefore).whenComplete((answer, error) -> {
+            if (error == null) {
                 result.complete(answer);
             } else {
                 result.completeExceptionally(new NoAnswerException(failureKind(), last));
@@ -150,11 +150,11 @@ final class ClientSearch {
             return Failure.Kind.OVERLOADED;
         }
         boolean misconfigured = failures.values().stream()
-                .allMatch(trouble -> Wire.isUntrusted(trouble) || (cluster.id() == 0 && Calls.isOtherCluster(trouble)));
+                .allMatch(error -> Calls.isUntrusted(error) || (cluster.id() == 0 && Calls.isOtherCluster(error)));
         return misconfigured ? Failure.Kind.REFUSED_CONFIG : Failure.Kind.NO_LEADER;
     }
 
-    private static boolean isOverloaded(Throwable trouble) {
-        return Calls.is(CallException.Kind.OVERLOADED, trouble);
+    private static boolean isOverloaded(Throwable error) {
+        return Calls.is(CallException.Kind.OVERLOADED, error);
     }
 }

@@ -1,7 +1,6 @@
 package dev.coracle;
 
 import java.time.Duration;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -28,47 +27,17 @@ import org.jspecify.annotations.Nullable;
  * @param <R> the results
  */
 public final class ClientSession<C, R extends @Nullable Object> implements Proposer<C, R> {
-    /** Numbers commands. */
-    interface Place {
-        /** Gives a command its numbers; null if too many are under way. */
-        Envelope.@Nullable InSession take(byte[] command);
+    private final CommandSender<C, R> commands;
+    private final SessionWindow window;
 
-        /** A command has ended: its answer is not waited for any more. */
-        void leave(long sequence, boolean applied);
-
-        /** The number that the next command gets. */
-        long next();
-
-        /** Tells whether an earlier user of the session may have proposed under a number. */
-        boolean mayBeUsed(long sequence);
-    }
-
-    private final Requests<C, R> requests;
-    private final SessionId id;
-    private final Place place = new Numbers();
-
-    /** The numbers whose answers are waited for. Guarded by itself, like what follows. */
-    private final TreeSet<Long> waiting = new TreeSet<>();
-
-    private long nextSequence;
-
-    /**
-     * No earlier user of the session has had this number or a higher one applied. The cluster answers only for numbers in the
-     * session's window, so the first result shows where that window ends at the latest.
-     */
-    private long firstUnused;
-
-    /** @param resumed whether somebody else may have proposed under the numbers that follow */
-    ClientSession(Requests<C, R> requests, SessionId id, long nextSequence, boolean resumed) {
-        this.requests = requests;
-        this.id = id;
-        this.nextSequence = nextSequence;
-        this.firstUnused = resumed ? Long.MAX_VALUE : nextSequence;
+    ClientSession(CommandSender<C, R> commands, SessionWindow window) {
+        this.commands = commands;
+        this.window = window;
     }
 
     /** The session's name, for {@link Raft#session}. */
     public SessionId id() {
-        return id;
+        return window.id();
     }
 
     /**
@@ -76,9 +45,7 @@ public final class ClientSession<C, R extends @Nullable Object> implements Propo
      * propose it.
      */
     public long nextSequence() {
-        synchronized (waiting) {
-            return nextSequence;
-        }
+        return window.next();
     }
 
     /**
@@ -88,7 +55,7 @@ public final class ClientSession<C, R extends @Nullable Object> implements Propo
      */
     @Override
     public CompletableFuture<R> propose(C command) {
-        return propose(command, requests.timeout());
+        return propose(command, commands.timeout());
     }
 
     /**
@@ -101,47 +68,11 @@ public final class ClientSession<C, R extends @Nullable Object> implements Propo
      */
     @Override
     public CompletableFuture<R> propose(C command, Duration timeout) {
-        return requests.propose(command, timeout, place);
+        return commands.propose(command, timeout, window);
     }
 
     /** Closes the session for good, so that its place is free; done when it is. Commands under way may fail. */
     public CompletableFuture<@Nullable Void> close() {
-        return requests.close(id);
-    }
-
-    private final class Numbers implements Place {
-        @Override
-        public Envelope.@Nullable InSession take(byte[] command) {
-            synchronized (waiting) {
-                long lowest = waiting.isEmpty() ? nextSequence : waiting.first();
-                if (nextSequence - lowest >= Sessions.WINDOW) {
-                    return null;
-                }
-                waiting.add(nextSequence);
-                return new Envelope.InSession(id, nextSequence++, lowest, command);
-            }
-        }
-
-        @Override
-        public void leave(long sequence, boolean applied) {
-            synchronized (waiting) {
-                waiting.remove(sequence);
-                if (applied) {
-                    firstUnused = Math.min(firstUnused, sequence + Sessions.WINDOW);
-                }
-            }
-        }
-
-        @Override
-        public long next() {
-            return nextSequence();
-        }
-
-        @Override
-        public boolean mayBeUsed(long sequence) {
-            synchronized (waiting) {
-                return sequence < firstUnused;
-            }
-        }
+        return commands.close(id());
     }
 }

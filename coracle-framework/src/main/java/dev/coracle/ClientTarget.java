@@ -93,21 +93,21 @@ final class ClientTarget {
         long leftNanos = tryNanos + attempt.deadlineNanos() - attempt.tryDeadlineNanos();
         LeaderTask<?> task = attempt.task();
         // Without relaying, a member of any version says at once that it no longer leads.
-        byte[] request = Wire.request(task, relays, Attempt.lessMargin(leftNanos));
+        byte[] request = TaskCodec.request(task, relays, Attempt.lessMargin(leftNanos));
         CompletableFuture<byte[]> sent = Calls.send(
                 caller, found.clusterId(), found.address(), task.kind(), request, Duration.ofNanos(leftNanos));
-        var unused = call.abandoned.whenComplete((answer, trouble) -> sent.cancel(false));
-        unused = sent.whenComplete((answer, trouble) -> {
+        var unused = call.abandoned.whenComplete((answer, error) -> sent.cancel(false));
+        unused = sent.whenComplete((answer, error) -> {
             if (!open.remove(attempt.number(), call)) {
                 return;
             }
             long leader = found.list().leader();
-            if (trouble == null) {
+            if (error == null) {
                 delivered = true;
                 noteFailure(attempt, answer);
                 attempt.answered(answer, leader);
             } else {
-                Failure failure = Calls.leaderFailure(trouble, leader);
+                Failure failure = Calls.leaderFailure(error, leader);
                 noteFailure(attempt, failure);
                 attempt.failed(failure);
             }
@@ -116,7 +116,7 @@ final class ClientTarget {
 
     private void noteFailure(Attempt<?> attempt, byte[] answer) {
         try {
-            Failure failure = Wire.isNullResult(answer) ? null : Wire.readFailure(new ByteReader(answer));
+            Failure failure = TaskCodec.isNullResult(answer) ? null : TaskCodec.readFailure(new ByteReader(answer));
             if (failure != null) {
                 noteFailure(attempt, failure);
             }
@@ -201,7 +201,7 @@ final class ClientTarget {
         boolean replaced = route.hasOtherLeaderThan(this);
         for (Call call : open.values()) {
             boolean hopeless = replaced || silentNanos >= call.patienceNanos;
-            if (hopeless && call.attempt.task().isRepeatable()) {
+            if (hopeless && call.attempt.task().isIdempotent()) {
                 end(
                         call,
                         new Failure(
@@ -218,16 +218,16 @@ final class ClientTarget {
         }
         pinging = true;
         var unused = Calls.members(caller, found.clusterId(), found.address(), PING)
-                .whenComplete((list, trouble) -> route.schedule(
+                .whenComplete((list, error) -> route.schedule(
                         () -> {
                             pinging = false;
-                            if (trouble == null) {
+                            if (error == null) {
                                 heard();
                                 Answer answer = new Answer(found.clusterId(), found.address(), list);
                                 if (!route.cluster().accept(answer) || !hasSameLeader(answer)) {
                                     retire();
                                 }
-                            } else if (stalledTicks == 0 && Calls.is(CallException.Kind.OVERLOADED, trouble)) {
+                            } else if (stalledTicks == 0 && Calls.is(CallException.Kind.OVERLOADED, error)) {
                                 // With stalled calls, the refusal may come from this client's own limit instead.
                                 heard();
                             }

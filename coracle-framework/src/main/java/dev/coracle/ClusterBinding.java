@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * it. Any thread may read {@link #id} and {@link #members}; the rest is confined to the worker, on which futures complete.
  */
 final class ClusterBinding {
-    private static final Logger LOG = LoggerFactory.getLogger(Raft.class);
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
     /** How long the first answer may take, which includes starting the transport. */
     private static final Duration FIRST_QUESTION = Duration.ofSeconds(5);
@@ -96,14 +96,14 @@ final class ClusterBinding {
         CompletableFuture<Answer> answer = open.get(address);
         if (answer == null) {
             answer = (id == 0 ? bind(address) : askBound(address))
-                    .whenCompleteAsync((value, trouble) -> open.remove(address), worker::execute);
+                    .whenCompleteAsync((value, error) -> open.remove(address), worker::execute);
             open.put(address, answer);
         }
         return answer;
     }
 
     private CompletableFuture<Answer> bind(String address) {
-        return ClusterIdentity.at(caller, address, FIRST_QUESTION)
+        return ClusterProbe.at(caller, address, FIRST_QUESTION)
                 .thenComposeAsync(
                         found -> {
                             if (id == 0) {
@@ -173,7 +173,7 @@ final class ClusterBinding {
                 worker,
                 candidates,
                 StaggeredCalls.STEP_NANOS,
-                address -> ClusterIdentity.at(caller, address, QUESTION)
+                address -> ClusterProbe.at(caller, address, QUESTION)
                         .thenComposeAsync(
                                 found -> {
                                     if (id == old && answers == answersBefore && isSuccessor(found)) {

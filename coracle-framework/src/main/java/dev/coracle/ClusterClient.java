@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * snapshots and backups may be open at a time; further ones fail at once.
  */
 public final class ClusterClient implements AutoCloseable {
-    private static final long MOST_PENDING_BYTES = 1 << 20;
+    private static final long MAX_PENDING_BYTES = 1 << 20;
 
     /** Collects the settings of a client. Only the addresses have no default. */
     public static final class Builder {
@@ -98,27 +98,16 @@ public final class ClusterClient implements AutoCloseable {
     }
 
     private final ClientRoute route;
-
-    /** There are no commands of an application, only tasks for the leader. */
-    private final Requests<@Nullable Void, @Nullable Void> requests;
-
+    private final PendingRequests requests;
     private final OperatorCalls calls;
 
     private ClusterClient(Builder builder, World world) {
         Caller caller = world.networks().caller(builder.credentials);
         World.Worker worker = world.threads().worker("coracle-operator");
         route = new ClientRoute(builder.addresses, builder.clusterName, world.clock(), caller, worker);
-        Requests.Terms<@Nullable Void, @Nullable Void> terms = new Requests.Terms<>(
-                Codec.nothing(),
-                Codec.nothing(),
-                command -> {},
-                world.random()::nextLong,
-                0,
-                MOST_PENDING_BYTES,
-                builder.requestTimeout,
-                setting -> setting);
-        ClientSide side = new ClientSide(route, new Answers(world.threads(), builder.callbackExecutor));
-        requests = new Requests<>(terms, side);
+
+        ClientOrigin side = new ClientOrigin(route, new CallbackDispatcher(world.threads(), builder.callbackExecutor));
+        requests = new PendingRequests(side, MAX_PENDING_BYTES, builder.requestTimeout);
         calls = new OperatorCalls(route.cluster(), caller, worker, side, builder.requestTimeout);
     }
 
@@ -168,17 +157,17 @@ public final class ClusterClient implements AutoCloseable {
 
     /** Promotes, demotes and removes members, as {@link Raft#change} does. */
     public CompletableFuture<@Nullable Void> change(MemberChanges changes) {
-        return requests.leadSilently(changes.task());
+        return requests.sendVoid(changes.task());
     }
 
     /** Removes a member, as {@link Raft#remove} does; if that one leads, it hands leadership over before. */
     public CompletableFuture<@Nullable Void> remove(long id) {
-        return requests.leadSilently(new MemberTasks.Remove(id));
+        return requests.sendVoid(new RemoveTask(id));
     }
 
     /** Hands leadership to a voter, as {@link Raft#transferLeadership} does. */
     public CompletableFuture<@Nullable Void> transferLeadership(long id) {
-        return requests.leadSilently(new Tasks.Transfer(id));
+        return requests.sendVoid(new TransferTask(id));
     }
 
     /**

@@ -82,17 +82,12 @@ record ClusterFile(
 
     private static final String TEMPORARY = NAME + ".tmp";
     private static final int FORMAT = 1;
-    private static final int MOST_BYTES = 16 << 20;
+    private static final int MAX_BYTES = 16 << 20;
 
     ClusterFile {
         firstMembers = List.copyOf(firstMembers);
         peers = Collections.unmodifiableSortedMap(peers);
         confirmed = Collections.unmodifiableSortedMap(confirmed);
-    }
-
-    /** An empty map by unsigned id. */
-    static <T> SortedMap<Long, T> byId() {
-        return new TreeMap<>(Long::compareUnsigned);
     }
 
     ClusterFile withState(State newState) {
@@ -108,7 +103,7 @@ record ClusterFile(
     }
 
     ClusterFile withConfirmed(long other, long otherIncarnation) {
-        SortedMap<Long, Long> more = byId();
+        SortedMap<Long, Long> more = Ids.byId();
         more.putAll(confirmed);
         more.put(other, otherIncarnation);
         return with(state, address, peers, more, past);
@@ -120,7 +115,7 @@ record ClusterFile(
 
     /** The same directory as the only member of another cluster. */
     ClusterFile inNewCluster(long newClusterId) {
-        SortedMap<Long, String> alone = byId();
+        SortedMap<Long, String> alone = Ids.byId();
         alone.put(id, address);
         return new ClusterFile(
                 dialect,
@@ -132,7 +127,7 @@ record ClusterFile(
                 address,
                 List.of(),
                 alone,
-                byId(),
+                Ids.byId(),
                 past);
     }
 
@@ -167,8 +162,8 @@ record ClusterFile(
             byte[] bytes;
             try (DiskFile file = disk.open(path, Disk.Mode.READ)) {
                 long size = file.size();
-                if (size > MOST_BYTES) {
-                    throw damaged(path, "its " + size + " bytes are more than " + MOST_BYTES);
+                if (size > MAX_BYTES) {
+                    throw damaged(path, "its " + size + " bytes are more than " + MAX_BYTES);
                 }
                 ByteBuffer buffer = ByteBuffer.allocate((int) size);
                 file.read(buffer, 0);
@@ -246,8 +241,8 @@ record ClusterFile(
         }
         Map<String, String> single = new TreeMap<>();
         List<Member> firstMembers = new ArrayList<>();
-        SortedMap<Long, String> peers = byId();
-        SortedMap<Long, Long> confirmed = byId();
+        SortedMap<Long, String> peers = Ids.byId();
+        SortedMap<Long, Long> confirmed = Ids.byId();
         try {
             for (String line : text.substring(0, last).lines().toList()) {
                 int equals = line.indexOf('=');
@@ -307,11 +302,6 @@ record ClusterFile(
         }
         throw new StorageException(path + " is of a cluster of the dialect " + text
                 + ", this version runs native ones and those of raft-rs");
-    }
-
-    /** The dialect's rules for entries, once a start. */
-    DialectRules newRules(long random) {
-        return DialectRules.of(dialect, random);
     }
 
     /** Tells whether the node is one of those that the cluster began with. */

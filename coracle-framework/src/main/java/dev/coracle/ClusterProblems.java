@@ -12,7 +12,7 @@ final class ClusterProblems {
     private static final long USUAL_LAG = 1_000;
 
     /** With less room a disk is full before somebody has found more. */
-    private static final long LEAST_ROOM_BYTES = 1L << 30;
+    private static final long MIN_ROOM_BYTES = 1L << 30;
 
     private final List<MemberReport> reports;
     private final List<String> found = new ArrayList<>();
@@ -35,14 +35,13 @@ final class ClusterProblems {
                 .filter(report -> report.leader() != 0)
                 .collect(Collectors.groupingBy(
                         MemberReport::leader,
-                        Collectors.mapping(
-                                report -> Member.nameOf(report.member().id()), Collectors.joining(", ")))));
+                        Collectors.mapping(report -> Ids.nameOf(report.member().id()), Collectors.joining(", ")))));
         if (followers.isEmpty()) {
             found.add(
                     "no member knows a leader, and nothing can be written: a majority of the voters must run and reach"
                             + " each other");
         } else if (followers.size() > 1) {
-            followers.forEach((leader, names) -> found.add("for " + names + " " + Member.nameOf(leader) + " leads"));
+            followers.forEach((leader, names) -> found.add("for " + names + " " + Ids.nameOf(leader) + " leads"));
         }
     }
 
@@ -51,7 +50,7 @@ final class ClusterProblems {
         long silent = 0;
         for (MemberReport report : reports) {
             if (!report.isAnswered()) {
-                found.add(Member.nameOf(report.member().id()) + " does not answer: " + report.silence());
+                found.add(Ids.nameOf(report.member().id()) + " does not answer: " + report.silence());
                 silent += votes(report) ? 1 : 0;
             }
         }
@@ -70,11 +69,11 @@ final class ClusterProblems {
             if (!report.isAnswered()) {
                 continue;
             }
-            String name = Member.nameOf(report.member().id());
+            String name = Ids.nameOf(report.member().id());
             if (commit - report.applied() > USUAL_LAG) {
                 found.add(name + " is " + (commit - report.applied()) + " entries behind");
             }
-            if (report.usableBytes() >= 0 && report.usableBytes() < LEAST_ROOM_BYTES) {
+            if (report.usableBytes() >= 0 && report.usableBytes() < MIN_ROOM_BYTES) {
                 found.add(name + " has only " + (report.usableBytes() >> 20) + " MiB left on its disk");
             }
             report.warnings().forEach(warning -> found.add(name + ": " + warning));

@@ -19,7 +19,8 @@ public final class CommandRefusedException extends RuntimeException {
         super(Objects.requireNonNull(message, "message"), null, false, false);
     }
 
-    String text() {
-        return String.valueOf(getMessage());
+    @Override
+    public String getMessage() {
+        return String.valueOf(super.getMessage());
     }
 }

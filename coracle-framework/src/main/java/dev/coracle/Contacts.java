@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,7 +27,16 @@ final class Contacts {
     /** After how long a silent learner that had joined to vote is taken for one that gave up. */
     private static final long GIVEN_UP_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    private final Engine<?, ?, ?> engine;
+    private final NodeSlot node;
+    private final Replica<?, ?> replica;
+    private final DataDirectory directory;
+
+    /** The addresses that are known without the log, by id. */
+    private final LongFunction<@Nullable String> hints;
+
+    private final Endpoint network;
+    private final World.Worker worker;
+    private final Timing timing;
 
     /** What members said of themselves, by id, where the log says something else. Guarded by this. */
     private final Map<Long, String> told = new HashMap<>();
@@ -39,8 +49,21 @@ final class Contacts {
     /** Learners that asked this node, when it led, for a vote. */
     private final Set<Long> awaitingVote = ConcurrentHashMap.newKeySet();
 
-    Contacts(Engine<?, ?, ?> engine) {
-        this.engine = engine;
+    Contacts(
+            NodeSlot node,
+            Replica<?, ?> replica,
+            DataDirectory directory,
+            LongFunction<@Nullable String> hints,
+            Endpoint network,
+            World.Worker worker,
+            Timing timing) {
+        this.node = node;
+        this.replica = replica;
+        this.directory = directory;
+        this.hints = hints;
+        this.network = network;
+        this.worker = worker;
+        this.timing = timing;
     }
 
     /** Where a member listens; null if that is not known. */
@@ -51,22 +74,13 @@ final class Contacts {
             own = told.get(id);
         }
         String logged = own == null ? logged(id) : own;
-        return logged.isEmpty() ? engine.protocol().addressOf(id) : logged;
+        return logged.isEmpty() ? hints.apply(id) : logged;
     }
 
     /** What the log says; empty if it does not say it. */
     private String logged(long id) {
-        MemberTable.Known known = engine.replica().membership().table().member(id);
+        MemberTable.Known known = replica.membership().table().member(id);
         return known == null ? "" : known.address();
-    }
-
-    /** Where the other members listen, as far as that is known. */
-    List<String> others() {
-        return engine.members().stream()
-                .filter(other -> other.id() != engine.id())
-                .map(other -> addressOf(other.id()))
-                .filter(address -> address != null && !address.isEmpty())
-                .toList();
     }
 
     /** Takes the log's word for where a member listens, unless the member said something else that proves to be true. */
@@ -75,13 +89,13 @@ final class Contacts {
             String own = told.get(id);
             if (own != null && !own.equals(address)) {
                 if (compared.add(id)) {
-                    engine.worker().execute(() -> compare(id));
+                    worker.execute(() -> compare(id));
                 }
                 return;
             }
             told.remove(id);
         }
-        engine.setPeer(id, address);
+        network.setPeer(id, address);
     }
 
     /** Takes a member's own word for where it listens. */
@@ -93,7 +107,7 @@ final class Contacts {
                 return;
             }
         }
-        engine.setPeer(id, address);
+        network.setPeer(id, address);
     }
 
     /** Calls a member where the log says that it is, and where it said itself, until it answers at one of them. */
@@ -102,14 +116,14 @@ final class Contacts {
         String own;
         synchronized (this) {
             own = told.get(id);
-            if (own == null || own.equals(logged) || logged.isEmpty() || engine.hasStopped()) {
+            if (own == null || own.equals(logged) || logged.isEmpty() || node.hasStopped()) {
                 compared.remove(id);
                 return;
             }
         }
         var unused = memberAt(logged).thenCombine(memberAt(own), (atLogged, atOwn) -> {
             if (atLogged != id && atOwn != id) {
-                engine.schedule(() -> compare(id), engine.electionNanos());
+                worker.schedule(() -> compare(id), timing.electionNanos());
                 return null;
             }
             synchronized (this) {
@@ -118,27 +132,27 @@ final class Contacts {
                     told.remove(id, own);
                 }
             }
-            engine.setPeer(id, atLogged == id ? logged : own);
+            network.setPeer(id, atLogged == id ? logged : own);
             return null;
         });
     }
 
     /** Asks which member of this cluster, with the directory that it had, listens at an address; 0 if none answers there. */
     CompletableFuture<Long> memberAt(String address) {
-        long clusterId = engine.file().clusterId();
+        long clusterId = directory.member().clusterId();
         CompletableFuture<byte[]> answer;
         try {
-            answer = engine.network().call(address, CallKind.IDENTIFY, new byte[0], TIMEOUT);
+            answer = network.call(address, CallKind.IDENTIFY, new byte[0], TIMEOUT);
         } catch (IllegalArgumentException e) {
             return CompletableFuture.completedFuture(0L);
         }
-        return answer.handle((bytes, trouble) -> {
-            if (trouble != null) {
+        return answer.handle((bytes, error) -> {
+            if (error != null) {
                 return 0L;
             }
             try {
                 Identity found = Identity.read(new ByteReader(bytes));
-                MemberTable.Known known = engine.replica().membership().table().member(found.id());
+                MemberTable.Known known = replica.membership().table().member(found.id());
                 long incarnation = known == null ? 0 : known.incarnation();
                 boolean ours = found.clusterId() == clusterId
                         && Identity.refusal(found.id(), incarnation, found.incarnation()) == null;
@@ -160,17 +174,17 @@ final class Contacts {
      * there, it does.
      */
     boolean answersElsewhere(long id, String address) {
-        String known = id == engine.id() ? engine.file().address() : addressOf(id);
+        String known = id == node.id() ? directory.member().address() : addressOf(id);
         return known != null && !known.isEmpty() && !known.equals(address) && !silentSinceNanos.containsKey(id);
     }
 
     void disconnected(long id) {
-        silentSinceNanos.putIfAbsent(id, engine.nanoTime());
+        silentSinceNanos.putIfAbsent(id, timing.nanoTime());
     }
 
     private long silentNanos(long id) {
         Long since = silentSinceNanos.get(id);
-        return since == null ? 0 : engine.nanoTime() - since;
+        return since == null ? 0 : timing.nanoTime() - since;
     }
 
     /** For how long a member has not answered, to be said behind its name; empty if it has just answered. */

@@ -23,7 +23,7 @@ final class CopyCheck {
     /** How long another process may seem to run with a copy of this directory; connections of dead ones end before. */
     private static final int PATIENCE_ELECTIONS = 30;
 
-    private static final int MOST_KNOWN = 1_000;
+    private static final int MAX_KNOWN = 1_000;
 
     /**
      * What is remembered of a member.
@@ -34,7 +34,11 @@ final class CopyCheck {
      */
     private record Known(long start, long before, String address) {}
 
-    private final Engine<?, ?, ?> engine;
+    private final Contacts contacts;
+    private final DataDirectory directory;
+    private final Lifecycle lifecycle;
+    private final World.Worker worker;
+    private final Timing timing;
 
     /** By the members' ids. Any caller may claim any id, so the one longest known is forgotten. Guarded by this. */
     private final Map<Long, Known> known = new LinkedHashMap<>() {
@@ -42,15 +46,19 @@ final class CopyCheck {
 
         @Override
         protected boolean removeEldestEntry(Map.Entry<Long, Known> eldest) {
-            return size() > MOST_KNOWN;
+            return size() > MAX_KNOWN;
         }
     };
 
     /** The members that say that another process runs with a copy of this directory. Guarded by this. */
     private final Set<Long> objecting = new HashSet<>();
 
-    CopyCheck(Engine<?, ?, ?> engine) {
-        this.engine = engine;
+    CopyCheck(Contacts contacts, DataDirectory directory, Lifecycle lifecycle, World.Worker worker, Timing timing) {
+        this.contacts = contacts;
+        this.directory = directory;
+        this.lifecycle = lifecycle;
+        this.worker = worker;
+        this.timing = timing;
     }
 
     /** Decides whether a member may talk to this one, as far as its directory may be a copy. */
@@ -71,14 +79,14 @@ final class CopyCheck {
             if (!StartHistory.mayInclude(starts, last.start)) {
                 return Verdict.refused(
                         RefusalCode.COPY,
-                        Member.nameOf(caller.node()) + " has started at " + last.address
+                        Ids.nameOf(caller.node()) + " has started at " + last.address
                                 + " since the caller's data directory was copied");
             }
-            if (engine.contacts().answersElsewhere(caller.node(), caller.address())) {
+            if (contacts.answersElsewhere(caller.node(), caller.address())) {
                 return Verdict.refused(
                         RefusalCode.RUNS_ELSEWHERE,
-                        Member.nameOf(caller.node()) + " runs already, and answers at "
-                                + engine.contacts().addressOf(caller.node()));
+                        Ids.nameOf(caller.node()) + " runs already, and answers at "
+                                + contacts.addressOf(caller.node()));
             }
             known.put(caller.node(), new Known(newest, last.start, caller.address()));
         }
@@ -90,7 +98,7 @@ final class CopyCheck {
         synchronized (this) {
             objecting.remove(peer);
         }
-        engine.worker().execute(engine.directory()::startAdmitted);
+        worker.execute(directory::startAdmitted);
     }
 
     /** Another member does not let this one in, for its directory seems to be a copy. */
@@ -106,7 +114,7 @@ final class CopyCheck {
     }
 
     private void lookLater(long peer, String text) {
-        engine.schedule(() -> look(peer, text), PATIENCE_ELECTIONS * engine.electionNanos());
+        worker.schedule(() -> look(peer, text), PATIENCE_ELECTIONS * timing.electionNanos());
     }
 
     private synchronized boolean isObjecting(long peer) {
@@ -115,11 +123,11 @@ final class CopyCheck {
 
     /** Stops if a member has objected all the time, and is there to do so. */
     private void look(long peer, String text) {
-        String address = engine.contacts().addressOf(peer);
+        String address = contacts.addressOf(peer);
         if (address == null || !isObjecting(peer)) {
             return;
         }
-        var unused = engine.contacts().memberAt(address).thenAccept(answering -> {
+        var unused = contacts.memberAt(address).thenAccept(answering -> {
             // It may have let this member in while it was asked.
             if (isObjecting(peer) && answering == peer) {
                 stop(peer, text);
@@ -130,11 +138,12 @@ final class CopyCheck {
     }
 
     private void stop(long peer, String text) {
-        String why = Member.nameOf(peer) + " says: " + text + ". So "
-                + engine.directory().path()
+        String why = Ids.nameOf(peer) + " says: " + text + ". So "
+                + directory.path()
                 + " is a copy, and may lack votes and entries that the others count on. Start the member with the directory"
                 + " that it ran with last. Only if that is lost: keep this copy until the cluster is well, remove the member,"
                 + " and let it join as a new one with another, empty directory";
-        engine.stop(new StopReason(StopReason.Kind.FAILED, why, new StartException(StartException.Kind.IDENTITY, why)));
+        lifecycle.stop(
+                new StopReason(StopReason.Kind.FAILED, why, new StartException(StartException.Kind.IDENTITY, why)));
     }
 }

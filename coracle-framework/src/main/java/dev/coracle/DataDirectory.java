@@ -9,12 +9,16 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A node's directory, locked: the file that says what it is, the log and the snapshots. Or, of a node that keeps nothing,
  * what such a file would say, and no directory at all.
  */
 final class DataDirectory implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+
     private static final String LOCK = "lock";
     private static final String WAL = "wal";
 
@@ -42,13 +46,13 @@ final class DataDirectory implements AutoCloseable {
     private volatile @Nullable ClusterFile file;
 
     /** Set while a member has joined to vote and does not vote yet. */
-    private final Mark awaitsVote;
+    private final MarkerFile awaitsVote;
 
     /** Set before a founder's cluster file is written; its value is {@link #stoppedBy}. */
-    private final Mark founder;
+    private final MarkerFile founder;
 
     /** Set from before a restore's first write until its last one, the cluster file. While it is set, data may be deleted. */
-    private final Mark restoring;
+    private final MarkerFile restoring;
 
     /** Not this object's own: requests ask what the directory is, and must not wait for a disk that hangs. */
     private final Object startsLock = new Object();
@@ -66,9 +70,9 @@ final class DataDirectory implements AutoCloseable {
         this.logName = logName;
         this.lock = lock;
         this.file = file;
-        awaitsVote = new Mark(disk, path, "awaits-vote");
-        founder = new Mark(disk, path, "founder");
-        restoring = new Mark(disk, path, "restoring");
+        awaitsVote = new MarkerFile(disk, path, "awaits-vote");
+        founder = new MarkerFile(disk, path, "founder");
+        restoring = new MarkerFile(disk, path, "restoring");
     }
 
     /** What a node has in place of a directory that keeps nothing. */
@@ -158,6 +162,15 @@ final class DataDirectory implements AutoCloseable {
         return path;
     }
 
+    /** How much room the disk has, or -1 if that is not known. */
+    long usableBytes() {
+        try {
+            return disk == null ? -1 : disk.usableSpace(path);
+        } catch (IOException e) {
+            return -1;
+        }
+    }
+
     Path log() {
         return path.resolve(logName);
     }
@@ -172,10 +185,9 @@ final class DataDirectory implements AutoCloseable {
         return file;
     }
 
-    /** Tells whether this member's cluster began by restore or recover, whenever the member joined it. Does not block. */
-    boolean isRestored() {
-        ClusterFile current = file;
-        return current != null && ClusterIds.isRestored(current.clusterId());
+    /** The cluster file of a directory that holds a member. */
+    ClusterFile member() {
+        return Objects.requireNonNull(file);
     }
 
     /** How what the directory is changes. */
@@ -314,7 +326,7 @@ final class DataDirectory implements AutoCloseable {
                 starts = history;
                 return history.ids();
             } catch (IOException e) {
-                Engine.LOG.warn(
+                LOG.warn(
                         "{} cannot be written, so that the other members cannot tell this directory from a copy: {}",
                         path.resolve(StartHistory.NAME),
                         e.toString());
@@ -336,7 +348,7 @@ final class DataDirectory implements AutoCloseable {
                 starts.write(disk, path);
             } catch (IOException e) {
                 // That counts only after many starts that nobody has let in.
-                Engine.LOG.debug("{} cannot be written", path.resolve(StartHistory.NAME), e);
+                LOG.debug("{} cannot be written", path.resolve(StartHistory.NAME), e);
             }
         }
     }

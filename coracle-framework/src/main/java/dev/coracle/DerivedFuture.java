@@ -9,9 +9,9 @@ import org.jspecify.annotations.Nullable;
 
 /** A future that the application derives from a {@link Promise}. It can be awaited in a simulation, and avoids the common pool. */
 final class DerivedFuture<T extends @Nullable Object> extends CompletableFuture<T> {
-    private final Answers answers;
+    private final CallbackDispatcher answers;
 
-    DerivedFuture(Answers answers) {
+    DerivedFuture(CallbackDispatcher answers) {
         this.answers = answers;
     }
 

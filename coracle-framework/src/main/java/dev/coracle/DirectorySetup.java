@@ -16,9 +16,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Makes a node of a directory: goes on with what is there, or begins as the start mode says. */
 final class DirectorySetup {
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+
     private static final Duration DIALECT_TIMEOUT = Duration.ofSeconds(3);
     private static final long DIALECT_PAUSE_NANOS = 100_000_000;
 
@@ -45,7 +49,7 @@ final class DirectorySetup {
             if (!(settings.mode instanceof Settings.Mode.Join)) {
                 throw new StartException(
                         StartException.Kind.LEFT,
-                        name("dataDirectory") + ": " + directory.path() + " holds " + Member.nameOf(found.id())
+                        name("dataDirectory") + ": " + directory.path() + " holds " + Ids.nameOf(found.id())
                                 + ", which left the cluster or was removed from it. To take part again, start it with "
                                 + name("join") + ": it becomes a new node then, and what is there is set aside");
             }
@@ -54,7 +58,7 @@ final class DirectorySetup {
         }
         if (found != null) {
             requireNoContradiction(found);
-            SecondCluster.requireReleased(settings, directory);
+            FounderCheck.requireReleased(settings, directory);
             requireSameCluster(found);
             return found;
         }
@@ -97,8 +101,8 @@ final class DirectorySetup {
                 && found.firstMembers().size() > 1) {
             Member me = self(listed.members());
             if (me.id() != found.id()) {
-                what = name("members") + ": the list says that this is " + Member.nameOf(me.id()) + ", there is "
-                        + Member.nameOf(found.id());
+                what = name("members") + ": the list says that this is " + Ids.nameOf(me.id()) + ", there is "
+                        + Ids.nameOf(found.id());
             }
         }
         if (what != null) {
@@ -125,7 +129,7 @@ final class DirectorySetup {
                     StartException.Kind.CONTRADICTION,
                     name(settings.mode instanceof Settings.Mode.Join ? "join" : "bootstrap") + ": "
                             + String.join(", ", answers.keySet()) + " belongs to another cluster than "
-                            + Member.nameOf(found.id()) + " in " + directory.path() + ", which is alone in its own. To"
+                            + Ids.nameOf(found.id()) + " in " + directory.path() + ", which is alone in its own. To"
                             + " join that other cluster, start with an empty directory; to go on with this one, do not"
                             + " name the address");
         }
@@ -154,7 +158,7 @@ final class DirectorySetup {
                 }
             }
             for (Map.Entry<String, CompletableFuture<byte[]>> call : calls.entrySet()) {
-                MemberStart.await(world.threads(), call.getValue());
+                Waits.duringStart(world.threads(), call.getValue());
                 try {
                     answers.put(call.getKey(), call.getValue().join());
                 } catch (CompletionException e) {
@@ -169,8 +173,8 @@ final class DirectorySetup {
         return answers;
     }
 
-    private static boolean isRaftify(CompletionException trouble) {
-        return trouble.getCause() instanceof CallException call && call.kind() == CallException.Kind.UNKNOWN_METHOD;
+    private static boolean isRaftify(CompletionException error) {
+        return error.getCause() instanceof CallException call && call.kind() == CallException.Kind.UNKNOWN_METHOD;
     }
 
     private ClusterFile begin(long deadlineNanos) throws StartException {
@@ -193,7 +197,7 @@ final class DirectorySetup {
         List<String> companions =
                 List.copyOf(ask(settings.namedAddresses(), CallKind.DIALECT).keySet());
         if (!companions.isEmpty()) {
-            Engine.LOG.info("{} have a cluster, which this member joins instead of beginning another one", companions);
+            LOG.info("{} have a cluster, which this member joins instead of beginning another one", companions);
             return join(companions, incarnation, deadlineNanos);
         }
         long id = settings.id == 0 ? 1 : settings.id;
@@ -262,12 +266,12 @@ final class DirectorySetup {
                 "",
                 first,
                 peers,
-                ClusterFile.byId(),
+                Ids.byId(),
                 ClusterFile.Past.NONE);
     }
 
     private static SortedMap<Long, String> addresses(List<Member> members) {
-        SortedMap<Long, String> addresses = ClusterFile.byId();
+        SortedMap<Long, String> addresses = Ids.byId();
         members.forEach(member -> addresses.put(member.id(), member.address()));
         return addresses;
     }
@@ -329,9 +333,9 @@ final class DirectorySetup {
                         addresses,
                         StaggeredCalls.STEP_NANOS,
                         address -> dialectAt(caller, address)
-                                .whenComplete((dialect, trouble) ->
-                                        untrusted.addAndGet(trouble != null && Wire.isUntrusted(trouble) ? 1 : 0)));
-                MemberStart.await(world.threads(), answer);
+                                .whenComplete((dialect, error) ->
+                                        untrusted.addAndGet(error != null && Calls.isUntrusted(error) ? 1 : 0)));
+                Waits.duringStart(world.threads(), answer);
                 try {
                     return answer.join();
                 } catch (CompletionException e) {
@@ -348,7 +352,7 @@ final class DirectorySetup {
                 }
                 CompletableFuture<Void> pause = new CompletableFuture<>();
                 worker.schedule(() -> pause.complete(null), DIALECT_PAUSE_NANOS);
-                MemberStart.await(world.threads(), pause);
+                Waits.duringStart(world.threads(), pause);
             }
         } catch (IllegalArgumentException e) {
             throw new StartException(StartException.Kind.UNREACHABLE, name("join") + ": " + e.getMessage(), e);
@@ -363,9 +367,9 @@ final class DirectorySetup {
                         new String(answer, StandardCharsets.UTF_8).equals(ClusterFile.dialectText(Dialect.RAFT_RS))
                                 ? Dialect.RAFT_RS
                                 : Dialect.NATIVE)
-                .exceptionallyCompose(trouble -> Calls.is(CallException.Kind.UNKNOWN_METHOD, trouble)
+                .exceptionallyCompose(error -> Calls.is(CallException.Kind.UNKNOWN_METHOD, error)
                         ? CompletableFuture.completedFuture(Dialect.RAFT_RS)
-                        : CompletableFuture.failedFuture(trouble));
+                        : CompletableFuture.failedFuture(error));
     }
 
     private Ticket ticket(List<String> addresses, long incarnation, long deadlineNanos) throws StartException {
@@ -376,9 +380,9 @@ final class DirectorySetup {
                     worker,
                     world.clock(),
                     addresses,
-                    new MemberTasks.Reserve(settings.clusterName, own, incarnation),
+                    new ReserveIdTask(settings.clusterName, own, incarnation),
                     deadlineNanos);
-            MemberStart.await(world.threads(), ticket);
+            Waits.duringStart(world.threads(), ticket);
             return ticket.join();
         } catch (CompletionException e) {
             @Nullable Throwable cause = e.getCause();

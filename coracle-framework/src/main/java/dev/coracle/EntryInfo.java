@@ -7,12 +7,12 @@ import org.jspecify.annotations.Nullable;
 /** The entry of the log that holds a command: for {@link StateMachine#apply(Object, EntryInfo)}. */
 public final class EntryInfo {
     /** A time that an entry does not have. */
-    static final long NO_TIME = Long.MIN_VALUE;
+    private static final long NO_TIME = Long.MIN_VALUE;
 
     private final long index;
     private final long timeMillis;
 
-    EntryInfo(long index, long timeMillis) {
+    private EntryInfo(long index, long timeMillis) {
         this.index = index;
         this.timeMillis = timeMillis;
     }

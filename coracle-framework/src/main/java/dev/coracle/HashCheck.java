@@ -12,6 +12,8 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Compares what the members have applied. With each heartbeat the leader sends the end of its {@link HashChain}, and up to
@@ -24,6 +26,8 @@ import org.jspecify.annotations.Nullable;
  * leader's word counts, as it does for the log, and the follower stops after {@link #PATIENCE} heartbeats.
  */
 final class HashCheck implements HeartbeatNotes {
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+
     /** How many heartbeats a follower that differs waits for a majority to decide. */
     static final int PATIENCE = 10;
 
@@ -42,7 +46,7 @@ final class HashCheck implements HeartbeatNotes {
 
     private final HashChain chain;
     private final LongSupplier id;
-    private final Supplier<Replica.Membership> membership;
+    private final Supplier<Membership> membership;
 
     // As a follower.
     private @Nullable Claim claimed;
@@ -64,7 +68,7 @@ final class HashCheck implements HeartbeatNotes {
      * @param id this member's
      * @param membership whose reports count
      */
-    HashCheck(HashChain chain, LongSupplier id, Supplier<Replica.Membership> membership) {
+    HashCheck(HashChain chain, LongSupplier id, Supplier<Membership> membership) {
         this.chain = chain;
         this.id = id;
         this.membership = membership;
@@ -122,7 +126,7 @@ final class HashCheck implements HeartbeatNotes {
                 onReport(from, point);
             }
         } catch (MalformedException e) {
-            Engine.LOG.warn("a note of {} cannot be read: {}", Member.nameOf(from), e.getMessage());
+            LOG.warn("a note of {} cannot be read: {}", Ids.nameOf(from), e.getMessage());
         }
     }
 
@@ -167,10 +171,10 @@ final class HashCheck implements HeartbeatNotes {
         }
         Difference before = difference;
         if (before == null || before.leader != leader) {
-            Engine.LOG.error(
+            LOG.error(
                     "{} has applied something else than {}, up to {}: the hash here is {}, there {}",
                     name(),
-                    Member.nameOf(leader),
+                    Ids.nameOf(leader),
                     own.index(),
                     hex(own),
                     hex(leaders));
@@ -187,7 +191,7 @@ final class HashCheck implements HeartbeatNotes {
         }
         boolean outvoted = confirmed >= found.leaders.index();
         if (outvoted || found.heartbeats > PATIENCE) {
-            throw new DivergedException(name() + " has applied something else than " + Member.nameOf(found.leader)
+            throw new DivergedException(name() + " has applied something else than " + Ids.nameOf(found.leader)
                     + (outvoted
                             ? ", with which a majority agrees"
                             : ", its leader, and no majority says which of the two is right")
@@ -206,7 +210,7 @@ final class HashCheck implements HeartbeatNotes {
     // ---- the leader
 
     private void onReport(long from, Point reported) {
-        Replica.Membership members = membership.get();
+        Membership members = membership.get();
         Point own = said.stream()
                 .filter(claim -> claim.index() == reported.index())
                 .findFirst()
@@ -223,9 +227,9 @@ final class HashCheck implements HeartbeatNotes {
         }
         agreed.remove(from);
         if (differing.put(from, reported) == null) {
-            Engine.LOG.error(
+            LOG.error(
                     "{} has applied something else than its leader, {}, up to {}: the hash there is {}, here {}",
-                    Member.nameOf(from),
+                    Ids.nameOf(from),
                     name(),
                     own.index(),
                     hex(reported),
@@ -236,7 +240,7 @@ final class HashCheck implements HeartbeatNotes {
             throw new DivergedException(
                     name() + " leads and has applied something else than a majority of its cluster: "
                             + "up to index " + own.index() + " the hash of all entries is " + hex(own) + " here and "
-                            + hex(reported) + " on " + Member.nameOf(from) + ". " + advice());
+                            + hex(reported) + " on " + Ids.nameOf(from) + ". " + advice());
         }
     }
 
@@ -247,7 +251,7 @@ final class HashCheck implements HeartbeatNotes {
 
     /** Up to which index a majority, of each half of a joint configuration, has what this member has. */
     private long confirmed() {
-        Replica.Membership members = membership.get();
+        Membership members = membership.get();
         List<Long> outgoing = members.configuration().votersOutgoing();
         long confirmed = confirmed(members.configuration().voters());
         return outgoing.isEmpty() ? confirmed : Math.min(confirmed, confirmed(outgoing));
@@ -267,7 +271,7 @@ final class HashCheck implements HeartbeatNotes {
     }
 
     private String name() {
-        return Member.nameOf(id.getAsLong());
+        return Ids.nameOf(id.getAsLong());
     }
 
     private static String hex(Point point) {

@@ -40,7 +40,7 @@ record Identity(long clusterId, long id, long incarnation) {
         if (known == 0 || known == other) {
             return null;
         }
-        return Member.nameOf(id) + " is known with the data directory " + Long.toHexString(known) + ", this one is "
+        return Ids.nameOf(id) + " is known with the data directory " + Long.toHexString(known) + ", this one is "
                 + Long.toHexString(other) + ": its directory was emptied or replaced, and what it voted for or"
                 + " acknowledged is lost. Start it with the directory that it had, but no older copy; or let it join the"
                 + " cluster as a new node, with an empty directory";

@@ -10,6 +10,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Asks the other first members whether this node's id may be used with its data directory. A majority of them must say so
@@ -17,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  * second. So a node whose directory was emptied cannot vote a second time in a term.
  */
 final class IdentityCheck {
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(2);
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
     private static final long COMPLAINT_NANOS = TimeUnit.SECONDS.toNanos(15);
@@ -73,14 +77,13 @@ final class IdentityCheck {
         unanswered = open.size();
         for (Member member : open) {
             var unused = caller.call(member.address(), CallKind.CONFIRM_IDENTITY, request, CALL_TIMEOUT)
-                    .whenComplete((answer, trouble) -> worker.execute(() -> take(member, trouble)));
+                    .whenComplete((answer, error) -> worker.execute(() -> take(member, error)));
         }
     }
 
-    private void take(Member member, @Nullable Throwable trouble) {
+    private void take(Member member, @Nullable Throwable error) {
         unanswered--;
-        Throwable cause =
-                trouble instanceof CompletionException && trouble.getCause() != null ? trouble.getCause() : trouble;
+        Throwable cause = error instanceof CompletionException && error.getCause() != null ? error.getCause() : error;
         if (cause == null) {
             agreed.add(member.id());
         } else if (cause instanceof CallException call && call.kind() == CallException.Kind.REFUSED) {
@@ -102,9 +105,9 @@ final class IdentityCheck {
         long now = clock.nanoTime();
         if (now - complainedNanos >= COMPLAINT_NANOS) {
             complainedNanos = now;
-            Engine.LOG.info(
+            LOG.info(
                     "{} still waits: {} of the {} other first members must confirm that its id is new, {} have",
-                    Member.nameOf(file.id()),
+                    Ids.nameOf(file.id()),
                     needed,
                     others.size(),
                     agreed.size());

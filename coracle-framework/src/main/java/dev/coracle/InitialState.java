@@ -14,9 +14,9 @@ import org.slf4j.LoggerFactory;
  */
 final class InitialState {
     /** The longest state that is kept. */
-    static final int MOST_BYTES = 1 << 20;
+    static final int MAX_BYTES = 1 << 20;
 
-    private static final Logger LOG = LoggerFactory.getLogger(Raft.class);
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
     /** Takes a state up to the limit. */
     private static final class Bounded extends ByteArrayOutputStream {
@@ -33,8 +33,8 @@ final class InitialState {
         }
 
         private void require(int more) {
-            if (size() + more > MOST_BYTES) {
-                throw new IllegalStateException("the state is longer than " + MOST_BYTES + " bytes");
+            if (size() + more > MAX_BYTES) {
+                throw new IllegalStateException("the state is longer than " + MAX_BYTES + " bytes");
             }
         }
     }
@@ -80,7 +80,7 @@ final class InitialState {
 
     private void reset(StateMachine<?, ?> machine) throws StartException {
         if (state == null) {
-            throw refused("its first state took more than " + MOST_BYTES + " bytes or could not be written", null);
+            throw refused("its first state took more than " + MAX_BYTES + " bytes or could not be written", null);
         }
         boolean interrupted = Thread.interrupted();
         try {

@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
  * @param <C> the commands
  */
 public final class Inspector<C> {
-    private static final int MOST_BYTES_SHOWN = 64;
+    private static final int MAX_BYTES_SHOWN = 64;
 
     private final Codec<C> codec;
     private final EntryFormatter<? super C> formatter;
@@ -81,12 +81,12 @@ public final class Inspector<C> {
     public int logs(Path directory, Format format, long from, long to, PrintWriter out, Consumer<String> notes) {
         return read(directory, notes, (location, contents) -> {
             @Nullable ClusterFile file = ownFile(location, notes);
-            @Nullable DialectRules rules = file == null ? null : file.newRules(0);
+            @Nullable LogFormat logFormat = file == null ? null : formatOf(file);
             if (!format.json) {
                 out.print(row("index", "type", "data", "term"));
             }
             contents.entries(from, to, entry -> {
-                String data = format.raw ? hex(bytes(entry)) : text(entry, rules);
+                String data = format.raw ? hex(bytes(entry)) : text(entry, logFormat);
                 out.print(
                         format.json
                                 ? json(entry, data)
@@ -147,9 +147,13 @@ public final class Inspector<C> {
         }
     }
 
+    private static LogFormat formatOf(ClusterFile file) {
+        return file.dialect() == Dialect.RAFT_RS ? new RaftifyFormat(0) : NativeFormat.INSTANCE;
+    }
+
     /** How configuration changes are written there: as etcd does it, unless a directory of ours says something else. */
-    private static ConfChangeCodec changes(@Nullable DialectRules rules) {
-        return rules == null ? EtcdConfChangeCodec.INSTANCE : rules.changes();
+    private static ConfChangeCodec changes(@Nullable LogFormat logFormat) {
+        return logFormat == null ? EtcdConfChangeCodec.INSTANCE : logFormat.changes();
     }
 
     private static ConfState membersOf(WalContents contents, @Nullable ClusterFile file, Consumer<String> notes)
@@ -157,8 +161,9 @@ public final class Inspector<C> {
         if (file == null) {
             return StoredMembers.at(contents, ConfState.EMPTY, changes(null), notes);
         }
-        DialectRules rules = file.newRules(0);
-        return StoredMembers.at(contents, rules.initialConfiguration(file), rules.changes(), notes);
+        LogFormat logFormat = formatOf(file);
+        return StoredMembers.at(
+                contents, logFormat.initialConfiguration(file.firstMembers()), logFormat.changes(), notes);
     }
 
     /** What the framework says of its own directory; null for a directory of somebody else. */
@@ -201,11 +206,11 @@ public final class Inspector<C> {
                 + quoted(data) + "}\n";
     }
 
-    private String text(Entry entry, @Nullable DialectRules rules) {
+    private String text(Entry entry, @Nullable LogFormat logFormat) {
         byte[] data = bytes(entry);
         if (entry.type() != EntryType.NORMAL) {
             try {
-                return Describe.confChange(changes(rules).decode(entry));
+                return Describe.confChange(changes(logFormat).decode(entry));
             } catch (ConfChangeCodec.MalformedException e) {
                 return undecoded(data);
             }
@@ -213,11 +218,11 @@ public final class Inspector<C> {
         if (data.length == 0) {
             return "";
         }
-        if (rules == null) {
+        if (logFormat == null) {
             return command(data);
         }
         try {
-            Envelope envelope = rules.decode(data);
+            Envelope envelope = logFormat.decode(data);
             if (envelope instanceof Envelope.InSession command) {
                 return command + ": " + command(command.payload());
             }
@@ -242,8 +247,8 @@ public final class Inspector<C> {
 
     /** Somebody else's bytes: enough of them to tell whose. */
     private static String undecoded(byte[] data) {
-        return data.length + " bytes " + hex(Arrays.copyOf(data, Math.min(data.length, MOST_BYTES_SHOWN)))
-                + (data.length > MOST_BYTES_SHOWN ? "..." : "");
+        return data.length + " bytes " + hex(Arrays.copyOf(data, Math.min(data.length, MAX_BYTES_SHOWN)))
+                + (data.length > MAX_BYTES_SHOWN ? "..." : "");
     }
 
     private static String hex(byte[] data) {

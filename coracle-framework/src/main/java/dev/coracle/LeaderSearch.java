@@ -12,6 +12,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Looks for the other members as long as no leader is known: at the addresses that the start named, and where they were
@@ -19,15 +21,25 @@ import org.jspecify.annotations.Nullable;
  * where it listens, from which it learns, too, that it was removed while it was down.
  */
 final class LeaderSearch {
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+
     /** How many election timeouts without a leader pass between two searches. */
     private static final int PAUSE = 3;
 
     /** After how long without a leader an operator is warned for the first time; then after twice as long, up to a limit. */
     private static final long FIRST_WARNING_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    private static final long LONGEST_WARNING_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(10);
+    private static final long MAX_WARNING_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(10);
 
-    private final Engine<?, ?, ?> engine;
+    private final NodeSlot node;
+    private final Replica<?, ?> replica;
+    private final DataDirectory directory;
+    private final Contacts contacts;
+    private final MemberView view;
+    private final Departure departure;
+    private final Caller caller;
+    private final World.Worker worker;
+    private final Timing timing;
 
     /** Addresses that the start named, whatever the directory remembers. */
     private final List<String> named;
@@ -43,21 +55,39 @@ final class LeaderSearch {
     private long warningNanos;
     private long warningPauseNanos;
 
-    LeaderSearch(Engine<?, ?, ?> engine, List<String> named) {
-        this.engine = engine;
+    LeaderSearch(
+            NodeSlot node,
+            Replica<?, ?> replica,
+            DataDirectory directory,
+            Contacts contacts,
+            MemberView view,
+            Departure departure,
+            Caller caller,
+            World.Worker worker,
+            Timing timing,
+            List<String> named) {
+        this.node = node;
+        this.replica = replica;
+        this.directory = directory;
+        this.contacts = contacts;
+        this.view = view;
+        this.departure = departure;
+        this.caller = caller;
+        this.worker = worker;
+        this.timing = timing;
         this.named = named;
     }
 
     /** Looks now and then, until the node ends. */
     void watch() {
-        if (engine.hasStopped()) {
+        if (node.hasStopped()) {
             return;
         }
-        if (engine.leader() != RawNode.NONE) {
+        if (node.leader() != RawNode.NONE) {
             without = 0;
         } else {
             if (without == 0) {
-                sinceNanos = engine.nanoTime();
+                sinceNanos = timing.nanoTime();
                 warningPauseNanos = FIRST_WARNING_NANOS;
                 warningNanos = sinceNanos + warningPauseNanos;
             }
@@ -65,19 +95,19 @@ final class LeaderSearch {
                 search();
             }
         }
-        engine.schedule(this::watch, engine.electionNanos());
+        worker.schedule(this::watch, timing.electionNanos());
     }
 
     private void search() {
-        Set<String> addresses = new LinkedHashSet<>(engine.contacts().others());
+        Set<String> addresses = new LinkedHashSet<>(view.otherAddresses());
         addresses.addAll(named);
-        addresses.remove(engine.file().address());
+        addresses.remove(directory.member().address());
         Map<String, CompletableFuture<Long>> answers = new LinkedHashMap<>();
-        addresses.forEach(address -> answers.put(address, engine.contacts().memberAt(address)));
+        addresses.forEach(address -> answers.put(address, contacts.memberAt(address)));
         CompletableFuture<?> all = CompletableFuture.allOf(answers.values().toArray(CompletableFuture[]::new));
-        var unused = all.thenRun(() -> engine.worker().execute(() -> warn(found(answers))));
+        var unused = all.thenRun(() -> worker.execute(() -> warn(found(answers))));
         // A silent address must not delay the use of those that have answered.
-        engine.schedule(
+        worker.schedule(
                 () -> {
                     if (!all.isDone()) {
                         found(answers);
@@ -92,27 +122,24 @@ final class LeaderSearch {
         Set<Long> known = new LinkedHashSet<>();
         answers.forEach((address, answer) -> {
             long member = answer.getNow(RawNode.NONE);
-            if (member != RawNode.NONE && member != engine.id()) {
+            if (member != RawNode.NONE && member != node.id()) {
                 answering.add(address);
                 // Those that are where they were come first.
                 if (known.add(member)) {
-                    engine.contacts().learnFromMember(member, address);
+                    contacts.learnFromMember(member, address);
                 }
             }
         });
-        boolean isMember = engine.replica().membership().table().member(engine.id()) != null;
-        if (isMember
-                && !answering.isEmpty()
-                && engine.leader() == RawNode.NONE
-                && reporting.compareAndSet(false, true)) {
-            ClusterFile file = engine.file();
+        boolean isMember = replica.membership().table().member(node.id()) != null;
+        if (isMember && !answering.isEmpty() && node.leader() == RawNode.NONE && reporting.compareAndSet(false, true)) {
+            ClusterFile file = directory.member();
             var unused = RelayedRequest.begin(
-                            engine.network(),
-                            engine.worker(),
-                            engine.clock(),
+                            caller,
+                            worker,
+                            timing.clock(),
                             answering,
-                            new MemberTasks.Announce(file.id(), file.address(), file.incarnation()),
-                            engine.requestDeadlineNanos())
+                            new AnnounceTask(file.id(), file.address(), file.incarnation()),
+                            timing.requestDeadlineNanos())
                     .whenComplete((done, failure) -> reported(failure));
         }
         return known;
@@ -120,19 +147,19 @@ final class LeaderSearch {
 
     /** Says now and then that there is no leader, and which voters do not answer. */
     private void warn(Set<Long> answering) {
-        long now = engine.nanoTime();
-        if (without == 0 || engine.leader() != RawNode.NONE || now - warningNanos < 0) {
+        long now = timing.nanoTime();
+        if (without == 0 || node.leader() != RawNode.NONE || now - warningNanos < 0) {
             return;
         }
-        warningPauseNanos = Math.min(2 * warningPauseNanos, LONGEST_WARNING_PAUSE_NANOS);
+        warningPauseNanos = Math.min(2 * warningPauseNanos, MAX_WARNING_PAUSE_NANOS);
         warningNanos = now + warningPauseNanos;
-        String silent = engine.replica().membership().configuration().voters().stream()
-                .filter(voter -> voter != engine.id() && !answering.contains(voter))
-                .map(voter -> Member.nameOf(voter) + " at " + engine.contacts().addressOf(voter))
+        String silent = replica.membership().configuration().voters().stream()
+                .filter(voter -> voter != node.id() && !answering.contains(voter))
+                .map(voter -> Ids.nameOf(voter) + " at " + contacts.addressOf(voter))
                 .collect(Collectors.joining(", "));
-        Engine.LOG.warn(
+        LOG.warn(
                 "{} has known no leader for {} s, and takes no writes: {}",
-                Member.nameOf(engine.id()),
+                Ids.nameOf(node.id()),
                 TimeUnit.NANOSECONDS.toSeconds(now - sinceNanos),
                 silent.isEmpty()
                         ? "all voters answer; if this lasts, their clocks or disks may be too slow for elections"
@@ -142,8 +169,8 @@ final class LeaderSearch {
     private void reported(@Nullable Throwable failure) {
         reporting.set(false);
         String text = failure == null ? "" : String.valueOf(failure.getMessage());
-        if (text.endsWith(MemberTasks.Announce.noMember(engine.id()))) {
-            engine.forgotten(text);
+        if (text.endsWith(AnnounceTask.noMember(node.id()))) {
+            departure.forgotten(text);
         }
     }
 }

@@ -1,10 +1,7 @@
 package dev.coracle;
 
 import dev.coracle.ByteReader.MalformedException;
-import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
-import dev.coracle.raft.RawNode;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,13 +15,13 @@ interface LeaderTask<T extends @Nullable Object> {
     int kind();
 
     /** Tells whether it may be done again when nobody knows whether it was done: twice is the same as once. */
-    boolean isRepeatable();
+    boolean isIdempotent();
 
     /**
      * Tells whether the time for it is cut into several tries, so that a member that does not answer, or a leader that
-     * has lost its followers, costs a part of the time only. Makes sense for what {@link #isRepeatable}.
+     * has lost its followers, costs a part of the time only. Makes sense for what {@link #isIdempotent}.
      */
-    default boolean isTriedInParts() {
+    default boolean hasTryTimeout() {
         return false;
     }
 
@@ -37,41 +34,11 @@ interface LeaderTask<T extends @Nullable Object> {
     void write(ByteWriter out);
 
     /** Does it, or fails if this node does not lead. Does not block; the reply is told exactly once. */
-    void perform(LocalNode local, long deadlineNanos, Reply<T> reply);
-
-    /** Has a leader do it that is a node of raftify, and knows none of our requests. Otherwise as {@link #perform}. */
-    default void performAt(RaftifyLeader leader, long deadlineNanos, Reply<T> reply) {
-        reply.failed(LeaderTask.refused("the leader is a node of raftify, which cannot do it"));
-    }
+    void perform(TaskContext local, long deadlineNanos, Reply<T> reply);
 
     /** Writes what came of it. */
     void writeResult(T result, ByteWriter out);
 
     /** Reads what came of it. */
     T readResult(ByteReader in) throws MalformedException;
-
-    /** Says that nothing was done, and that trying again makes no sense. */
-    static Failure refused(String text) {
-        return new Failure(Failure.Kind.REFUSED_CONFIG, RawNode.NONE, text);
-    }
-
-    /** A reply that goes on when something is done, and fails another one if it is not. */
-    static <T extends @Nullable Object> Reply<T> onDone(Reply<?> outer, Consumer<? super T> next) {
-        return LeaderTask.<T>reply(next, outer::failed);
-    }
-
-    /** A reply made of two functions. */
-    static <T extends @Nullable Object> Reply<T> reply(Consumer<? super T> next, Consumer<Failure> onFailure) {
-        return new Reply<>() {
-            @Override
-            public void done(T result) {
-                next.accept(result);
-            }
-
-            @Override
-            public void failed(Failure failure) {
-                onFailure.accept(failure);
-            }
-        };
-    }
 }

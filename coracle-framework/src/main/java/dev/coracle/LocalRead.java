@@ -7,19 +7,19 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Runs a query on this member's state machine when the node allows the read. */
-final class LocalRead<S, T extends @Nullable Object> implements Reply<Long>, Overruns.Request {
+final class LocalRead<S, T extends @Nullable Object> implements Reply<Long>, OverrunWatchdog.Request {
     private final S machine;
     private final Function<? super S, ? extends T> query;
     private final long deadlineNanos;
-    private final Overruns overruns;
-    private final Requests<?, ?>.Answer<T> answer;
+    private final OverrunWatchdog overruns;
+    private final PendingRequests.Request<T> answer;
 
     LocalRead(
             S machine,
             Function<? super S, ? extends T> query,
             long deadlineNanos,
-            Overruns overruns,
-            Requests<?, ?>.Answer<T> answer) {
+            OverrunWatchdog overruns,
+            PendingRequests.Request<T> answer) {
         this.machine = machine;
         this.query = query;
         this.deadlineNanos = deadlineNanos;

@@ -1,11 +1,9 @@
 package dev.coracle;
 
-import dev.coracle.codec.Dialect;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.RawNode;
 import dev.coracle.raft.Status;
-import dev.coracle.transport.grpc.CallException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -39,9 +37,9 @@ final class MajorityCheck {
     static final String WAITS_FOR_OTHERS = "no voter is added meanwhile";
 
     private static final long FIRST_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
-    private static final long LONGEST_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long MAX_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    private final LocalNode local;
+    private final TaskContext local;
     private final VoterChange change;
     private final Need need;
     private final long deadlineNanos;
@@ -56,11 +54,11 @@ final class MajorityCheck {
     /** The voters that have applied the new entry, or do not know the question. */
     private final Set<Long> applied = ConcurrentHashMap.newKeySet();
 
-    /** The nodes that this request adds, if they may be raftify's. */
+    /** The nodes that this request adds. */
     private final List<Long> joiners;
 
-    /** The joiners that answer as raftify. They count without proof, since they store nothing until the request ends. */
-    private final Set<Long> raftifyJoiners = ConcurrentHashMap.newKeySet();
+    /** The joiners that count without proof, since they store nothing until the request ends. */
+    private final Set<Long> exemptJoiners = ConcurrentHashMap.newKeySet();
 
     private long index;
     private long untilNanos;
@@ -74,7 +72,7 @@ final class MajorityCheck {
      * @param reply gets the new voters that keep up
      */
     MajorityCheck(
-            LocalNode local,
+            TaskContext local,
             VoterChange change,
             Need need,
             List<Long> joiners,
@@ -83,7 +81,7 @@ final class MajorityCheck {
         this.local = local;
         this.change = change;
         this.need = need;
-        this.joiners = local.replica().rules().dialect() == Dialect.RAFT_RS ? joiners : List.of();
+        this.joiners = joiners;
         this.deadlineNanos = deadlineNanos;
         this.reply = reply;
         this.patienceNanos = Math.max(Contacts.TIMEOUT.toNanos(), local.electionNanos());
@@ -95,18 +93,16 @@ final class MajorityCheck {
     }
 
     void begin() {
-        joiners.forEach(this::askWhetherRaftify);
+        joiners.forEach(this::askWhetherExempt);
         await(local.node().view().commit(), this::judgeCommitIndex);
     }
 
-    private void askWhetherRaftify(long joiner) {
-        String address = String.valueOf(local.contacts().addressOf(joiner));
-        var unused = local.call(address, CallKind.IDENTIFY, new byte[0], Contacts.TIMEOUT)
-                .whenComplete((answer, trouble) -> {
-                    if (LocalNode.kindOf(trouble) == CallException.Kind.UNKNOWN_METHOD) {
-                        raftifyJoiners.add(joiner);
-                    }
-                });
+    private void askWhetherExempt(long joiner) {
+        var unused = local.rules().storesOnlyAfterJoining(local, joiner).thenAccept(exempt -> {
+            if (exempt) {
+                exemptJoiners.add(joiner);
+            }
+        });
     }
 
     private void await(long newIndex, Consumer<Status> judge) {
@@ -130,7 +126,7 @@ final class MajorityCheck {
         local.node()
                 .status(
                         deadlineNanos,
-                        LeaderTask.reply(
+                        Replies.of(
                                 status -> {
                                     Status raft = status.raft();
                                     if (raft.softState().leader() != raft.id()) {
@@ -152,7 +148,7 @@ final class MajorityCheck {
             local.node()
                     .barrier(
                             local.clock().nanoTime() + usableNanos(),
-                            LeaderTask.reply(this::barrierApplied, this::barrierFailed));
+                            Replies.of(this::barrierApplied, this::barrierFailed));
         } else {
             waitOrRefuse(refusal, this::judgeCommitIndex);
         }
@@ -213,10 +209,9 @@ final class MajorityCheck {
         }
         byte[] request = new ByteWriter().int64(index).int64(leftNanos).toByteArray();
         var unused = local.call(address, CallKind.AWAIT_APPLIED, request, Duration.ofNanos(leftNanos))
-                .whenComplete((answer, trouble) -> {
+                .whenComplete((answer, error) -> {
                     // The first release and raftify refuse the question, and count by what they have stored.
-                    if (trouble == null
-                            || Wire.failure(trouble, RawNode.NONE).certainty() == Failure.Certainty.NOT_DONE) {
+                    if (error == null || Calls.failure(error, RawNode.NONE).certainty() == Failure.Certainty.NOT_DONE) {
                         applied.add(voter);
                     } else {
                         asked.remove(voter);
@@ -226,7 +221,7 @@ final class MajorityCheck {
 
     /** Why the members that keep up are not enough; null if they are. */
     private @Nullable String refusal(List<Long> keepingUp, Status status) {
-        List<Long> proven = Stream.concat(keepingUp.stream(), joiners.stream().filter(raftifyJoiners::contains))
+        List<Long> proven = Stream.concat(keepingUp.stream(), joiners.stream().filter(exemptJoiners::contains))
                 .toList();
         List<Long> laggingLearners = VoterChange.without(change.promoted(), proven);
         if (!laggingLearners.isEmpty()) {
@@ -252,7 +247,7 @@ final class MajorityCheck {
     private String describe(List<Long> lagging, Status status) {
         List<Long> stored = stored(status, index);
         return lagging.stream()
-                .map(id -> Member.nameOf(id) + " at " + local.contacts().addressOf(id)
+                .map(id -> Ids.nameOf(id) + " at " + local.contacts().addressOf(id)
                         + local.contacts().silence(id)
                         + (stored.contains(id) ? " has not applied" : " has not stored") + " the latest entries")
                 .collect(Collectors.joining(", "));
@@ -264,7 +259,7 @@ final class MajorityCheck {
             return;
         }
         long delayNanos = Math.max(0, Math.min(pollNanos, waitLeftNanos()));
-        pollNanos = Math.min(2 * pollNanos, LONGEST_POLL_NANOS);
+        pollNanos = Math.min(2 * pollNanos, MAX_POLL_NANOS);
         local.timer().schedule(() -> look(judge), delayNanos);
     }
 

@@ -34,11 +34,6 @@ public record Member(long id, String address, Role role) {
         Objects.requireNonNull(role, "role");
     }
 
-    /** A member's name in texts. */
-    static String nameOf(long id) {
-        return "node " + Long.toUnsignedString(id);
-    }
-
     /** A voter. */
     public static Member voter(long id, String address) {
         return new Member(id, address, Role.VOTER);

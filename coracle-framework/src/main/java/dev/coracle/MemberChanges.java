@@ -18,9 +18,9 @@ public final class MemberChanges {
     private static final MemberChanges NONE = new MemberChanges(List.of(), null);
 
     private final List<ConfChangeSingle> changes;
-    private final RoleChange.@Nullable Expected expected;
+    private final RoleChangeTask.@Nullable Expected expected;
 
-    private MemberChanges(List<ConfChangeSingle> changes, RoleChange.@Nullable Expected expected) {
+    private MemberChanges(List<ConfChangeSingle> changes, RoleChangeTask.@Nullable Expected expected) {
         this.changes = changes;
         this.expected = expected;
     }
@@ -60,13 +60,13 @@ public final class MemberChanges {
      * one configuration is not done to another.
      */
     public MemberChanges expecting(Collection<Member> members) {
-        return new MemberChanges(changes, RoleChange.Expected.of(members));
+        return new MemberChanges(changes, RoleChangeTask.Expected.of(members));
     }
 
-    RoleChange task() {
+    RoleChangeTask task() {
         if (changes.isEmpty()) {
             throw new IllegalArgumentException("changes: there are none, must be at least one");
         }
-        return new RoleChange(changes, expected);
+        return new RoleChangeTask(changes, expected);
     }
 }

@@ -26,7 +26,7 @@ final class MemberContext {
 
     /** What a change says of the members that it names; empty for a change that says nothing. */
     static SortedMap<Long, MemberTable.Known> decode(ConfChangeV2 change) throws MalformedException {
-        SortedMap<Long, MemberTable.Known> news = ClusterFile.byId();
+        SortedMap<Long, MemberTable.Known> news = Ids.byId();
         if (change.context().isEmpty()) {
             return news;
         }

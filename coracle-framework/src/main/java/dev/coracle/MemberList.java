@@ -15,7 +15,7 @@ record MemberList(long leader, List<Member> members, ClusterIdentity cluster) {
     private static final Member.Role[] ROLES = {Member.Role.LEADER, Member.Role.VOTER, Member.Role.LEARNER};
 
     /** A member's least bytes: id, role and the length of its address. */
-    private static final int LEAST_BYTES = Long.BYTES + 1 + Integer.BYTES;
+    private static final int MIN_BYTES = Long.BYTES + 1 + Integer.BYTES;
 
     /** Where the leader listens; empty if that is not known. */
     String leaderAddress() {
@@ -43,7 +43,7 @@ record MemberList(long leader, List<Member> members, ClusterIdentity cluster) {
         ByteReader in = new ByteReader(bytes);
         long leader = in.int64("leader");
         List<Member> members = new ArrayList<>();
-        for (int i = in.count("members", LEAST_BYTES); i > 0; i--) {
+        for (int i = in.count("members", MIN_BYTES); i > 0; i--) {
             long id = in.int64("id");
             int role = in.int8("role");
             ByteReader.require(role < ROLES.length, "role", role + " is not known here");

@@ -1,11 +1,7 @@
 package dev.coracle;
 
-import dev.coracle.ByteReader.MalformedException;
-import dev.coracle.raft.RawNode;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 
 /**
  * What a member says of itself to {@link ClusterClient#status}. Later versions may add components: use the accessors.
@@ -36,8 +32,6 @@ public record MemberReport(
         long snapshotIndex,
         long usableBytes,
         List<String> warnings) {
-    /** How long a member may take to answer. */
-    static final Duration PATIENCE = Duration.ofSeconds(5);
 
     /** Copies the list. */
     public MemberReport {
@@ -56,94 +50,5 @@ public record MemberReport(
     /** Whether the member answered. */
     public boolean isAnswered() {
         return silence.isEmpty();
-    }
-
-    /** Asks a member for its report; gives one in any case. */
-    static CompletableFuture<MemberReport> ask(Caller caller, Member member) {
-        return ask(caller, 0, member, PATIENCE);
-    }
-
-    /** The same for a client, whose caller does not add the cluster's id by itself. */
-    static CompletableFuture<MemberReport> ask(Caller caller, long clusterId, Member member, Duration patience) {
-        CompletableFuture<byte[]> answer =
-                Calls.send(caller, clusterId, member.address(), CallKind.STATUS, new byte[0], patience);
-        return answer.handle((bytes, trouble) -> {
-            try {
-                return trouble == null
-                        ? decode(member, bytes)
-                        : silent(member, Wire.failure(trouble, RawNode.NONE).text());
-            } catch (MalformedException e) {
-                return silent(member, "the answer cannot be read: " + e.getMessage());
-            }
-        });
-    }
-
-    /** The report about a member that did not answer. */
-    static MemberReport silent(Member member, String why) {
-        return new MemberReport(member, why, "", 0, 0, Duration.ZERO, 0, 0, 0, 0, -1, List.of());
-    }
-
-    static MemberReport of(Member member, RaftStatus status, String version, Duration leaderFor, long usableBytes) {
-        return new MemberReport(
-                member,
-                "",
-                version,
-                status.term(),
-                status.leader(),
-                leaderFor,
-                status.commit(),
-                status.applied(),
-                status.lastIndex(),
-                status.snapshotIndex(),
-                usableBytes,
-                status.warnings());
-    }
-
-    /** The report as it travels; the one who asked knows the member. */
-    byte[] encode() {
-        ByteWriter out = new ByteWriter()
-                .text(version)
-                .int64(term)
-                .int64(leader)
-                .int64(leaderFor.toMillis())
-                .int64(commit)
-                .int64(applied)
-                .int64(lastIndex)
-                .int64(snapshotIndex)
-                .int64(usableBytes)
-                .int32(warnings.size());
-        warnings.forEach(out::text);
-        return out.toByteArray();
-    }
-
-    /** Reads a report; later versions may write more behind it. */
-    static MemberReport decode(Member member, byte[] bytes) throws MalformedException {
-        ByteReader in = new ByteReader(bytes);
-        String version = in.text("version");
-        long term = in.int64("term");
-        long leader = in.int64("leader");
-        Duration leaderFor = Duration.ofMillis(in.int64("leaderFor"));
-        long commit = in.int64("commit");
-        long applied = in.int64("applied");
-        long lastIndex = in.int64("lastIndex");
-        long snapshotIndex = in.int64("snapshotIndex");
-        long usableBytes = in.int64("usableBytes");
-        List<String> warnings = new ArrayList<>();
-        for (int i = in.count("warnings", Integer.BYTES); i > 0; i--) {
-            warnings.add(in.text("warning"));
-        }
-        return new MemberReport(
-                member,
-                "",
-                version,
-                term,
-                leader,
-                leaderFor,
-                commit,
-                applied,
-                lastIndex,
-                snapshotIndex,
-                usableBytes,
-                warnings);
     }
 }

@@ -1,59 +1,72 @@
 package dev.coracle;
 
 import dev.coracle.node.Failure;
-import dev.coracle.node.RaftNode;
 import dev.coracle.raft.RawNode;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** A member's own way to the leader: itself, or the member that it follows. */
 final class MemberRoute extends Route {
-    private final Engine<?, ?, ?> engine;
+    private final NodeSlot node;
+    private final Supplier<@Nullable TaskContext> context;
+    private final ForeignLeaders foreign;
+    private final RequestTimer timer;
+    private final Timing timing;
 
-    MemberRoute(Engine<?, ?, ?> engine) {
-        this.engine = engine;
+    MemberRoute(
+            NodeSlot node,
+            Supplier<@Nullable TaskContext> context,
+            ForeignLeaders foreign,
+            RequestTimer timer,
+            Timing timing) {
+        this.node = node;
+        this.context = context;
+        this.foreign = foreign;
+        this.timer = timer;
+        this.timing = timing;
     }
 
     @Override
     long nanoTime() {
-        return engine.nanoTime();
+        return timing.nanoTime();
     }
 
     @Override
     long firstTryNanos() {
-        return 2 * engine.electionNanos();
+        return 2 * timing.electionNanos();
     }
 
     @Override
     void schedule(Runnable task, long delayNanos) {
-        engine.timer().schedule(task, delayNanos);
+        timer.schedule(task, delayNanos);
     }
 
     @Override
     boolean hasStopped() {
-        return engine.hasStopped();
+        return node.hasStopped();
     }
 
     @Override
     Failure notRunning() {
-        return engine.notRunning();
+        return node.notRunning();
     }
 
     @Override
     boolean knowsLeader(long expected) {
-        return engine.leader() == expected && expected != engine.id();
+        return node.leader() == expected && expected != node.id();
     }
 
     @Override
     <T extends @Nullable Object> void send(Attempt<T> attempt, long leftNanos) {
-        LocalNode local = engine.local();
+        TaskContext local = context.get();
         if (local == null) {
             attempt.failed(notRunning());
             return;
         }
-        RaftNode node = local.node();
-        long leader = node.view().leader();
+
+        long leader = local.node().view().leader();
         if (leader == node.id() || leader == RawNode.NONE) {
             // Without a leader the node keeps it until there is one.
             attempt.task().perform(local, attempt.tryDeadlineNanos(), attempt);
@@ -63,44 +76,42 @@ final class MemberRoute extends Route {
     }
 
     /**
-     * Passes the request of a client or joiner to the leader, once, and returns the answer in the format of {@link Wire}. The
+     * Passes the request of a client or joiner to the leader, once, and returns the answer in the format of {@link TaskCodec}. The
      * sender repeats it if need be: unlike this member, which may be cut off, it can turn to another one.
      */
-    CompletableFuture<byte[]> relay(LeaderTask<?> task, LocalNode local, long leftNanos) {
-        long leader = engine.leader();
-        String address = leader == RawNode.NONE ? null : engine.contacts().addressOf(leader);
+    CompletableFuture<byte[]> relay(LeaderTask<?> task, TaskContext local, long leftNanos) {
+        long leader = node.leader();
+        String address = leader == RawNode.NONE ? null : local.contacts().addressOf(leader);
         if (address == null) {
-            return CompletableFuture.completedFuture(Wire.failure(
-                    new Failure(Failure.Kind.NO_LEADER, leader, Member.nameOf(engine.id()) + " knows no leader")));
+            return CompletableFuture.completedFuture(TaskCodec.failure(
+                    new Failure(Failure.Kind.NO_LEADER, leader, Ids.nameOf(node.id()) + " knows no leader")));
         }
-        byte[] request = Wire.request(task, false, Attempt.lessMargin(leftNanos));
+        byte[] request = TaskCodec.request(task, false, Attempt.lessMargin(leftNanos));
         return Calls.send(local.caller(), 0, address, task.kind(), request, Duration.ofNanos(leftNanos))
-                .exceptionally(trouble -> Wire.failure(Calls.leaderFailure(trouble, leader)));
+                .exceptionally(error -> TaskCodec.failure(Calls.leaderFailure(error, leader)));
     }
 
     private <T extends @Nullable Object> void forward(
-            Attempt<T> attempt, LocalNode local, long leader, long leftNanos) {
-        String address = engine.contacts().addressOf(leader);
+            Attempt<T> attempt, TaskContext local, long leader, long leftNanos) {
+        String address = local.contacts().addressOf(leader);
         if (address == null) {
             attempt.failed(new Failure(
-                    Failure.Kind.NO_LEADER, leader, "the address of " + Member.nameOf(leader) + " is not known yet"));
+                    Failure.Kind.NO_LEADER, leader, "the address of " + Ids.nameOf(leader) + " is not known yet"));
             return;
         }
         LeaderTask<T> task = attempt.task();
-        RaftifyLeader raftify = engine.protocol().raftifyLeader(leader, address);
-        if (raftify != null) {
-            task.performAt(raftify, attempt.deadlineNanos(), attempt);
+        if (foreign.forward(attempt, leader, address)) {
             return;
         }
-        byte[] request = Wire.request(task, false, Attempt.lessMargin(leftNanos));
+        byte[] request = TaskCodec.request(task, false, Attempt.lessMargin(leftNanos));
         try {
             var unused = local.caller()
                     .call(address, task.kind(), request, Duration.ofNanos(leftNanos))
-                    .whenComplete((answer, trouble) -> {
-                        if (trouble != null && engine.protocol().isRaftify(trouble, address)) {
+                    .whenComplete((answer, error) -> {
+                        if (error != null && foreign.recognize(error, address)) {
                             attempt.begin();
-                        } else if (trouble != null) {
-                            attempt.failed(Calls.leaderFailure(trouble, leader));
+                        } else if (error != null) {
+                            attempt.failed(Calls.leaderFailure(error, leader));
                         } else {
                             attempt.answered(answer, leader);
                         }

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 record MemberTable(SortedMap<Long, Known> members, SortedSet<Long> removed, long nextId) {
     /** Before the first entry. */
-    static final MemberTable EMPTY = new MemberTable(ClusterFile.byId(), ids(), 1);
+    static final MemberTable EMPTY = new MemberTable(Ids.byId(), ids(), 1);
 
     private static final int VERSION = 1;
 
@@ -46,16 +46,6 @@ record MemberTable(SortedMap<Long, Known> members, SortedSet<Long> removed, long
         removed = Collections.unmodifiableSortedSet(removed);
     }
 
-    /** Before the first entry that is read now, after what a directory remembers. */
-    static MemberTable after(ClusterFile.Past past) {
-        return new MemberTable(ClusterFile.byId(), past.removed(), past.nextId());
-    }
-
-    /** What of this is over. */
-    ClusterFile.Past past() {
-        return new ClusterFile.Past(removed, nextId);
-    }
-
     private static SortedSet<Long> ids() {
         return new TreeSet<>(Long::compareUnsigned);
     }
@@ -77,7 +67,7 @@ record MemberTable(SortedMap<Long, Known> members, SortedSet<Long> removed, long
         if (known == null) {
             return this;
         }
-        SortedMap<Long, Known> changed = ClusterFile.byId();
+        SortedMap<Long, Known> changed = Ids.byId();
         changed.putAll(members);
         changed.put(id, known.updated(address, incarnation));
         return new MemberTable(changed, removed, nextId);
@@ -89,7 +79,7 @@ record MemberTable(SortedMap<Long, Known> members, SortedSet<Long> removed, long
      * @param news what its change said of members, by id
      */
     MemberTable withConfiguration(ConfState configuration, SortedMap<Long, Known> news) {
-        SortedMap<Long, Known> now = ClusterFile.byId();
+        SortedMap<Long, Known> now = Ids.byId();
         SortedSet<Long> gone = ids();
         gone.addAll(removed);
         gone.addAll(members.keySet());
@@ -111,10 +101,7 @@ record MemberTable(SortedMap<Long, Known> members, SortedSet<Long> removed, long
 
     /** Tells whether the members are those of a configuration. */
     boolean isOf(ConfState configuration) {
-        return withConfiguration(configuration, ClusterFile.byId())
-                .members
-                .keySet()
-                .equals(members.keySet());
+        return withConfiguration(configuration, Ids.byId()).members.keySet().equals(members.keySet());
     }
 
     byte[] encode() {
@@ -130,7 +117,7 @@ record MemberTable(SortedMap<Long, Known> members, SortedSet<Long> removed, long
         int version = in.int8("version");
         ByteReader.require(version == VERSION, "version", version + " is not known here, update this node");
         long nextId = in.int64("nextId");
-        SortedMap<Long, Known> members = ClusterFile.byId();
+        SortedMap<Long, Known> members = Ids.byId();
         for (int i = in.count("members", 20); i > 0; i--) {
             members.put(in.int64("id"), new Known(in.text("address"), in.int64("incarnation")));
         }

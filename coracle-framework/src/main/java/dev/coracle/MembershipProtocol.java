@@ -5,7 +5,6 @@ import dev.coracle.node.StorageException;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /**
  * How a member finds its place among the others, beside the consensus that all dialects share: with which members its log
@@ -17,7 +16,7 @@ interface MembershipProtocol {
      *
      * @throws StartException if this member could not take part at its address
      */
-    Replica.Membership firstMembership(ClusterFile file) throws StartException;
+    Membership firstMembership(ClusterFile file) throws StartException;
 
     /** Tells whether the other first members must confirm that this member's id is new before it may vote. */
     boolean needsConfirmation(ClusterFile file);
@@ -59,22 +58,8 @@ interface MembershipProtocol {
         return file;
     }
 
-    /** Where a member listens whose address the log does not say; null if nobody said it. */
-    @Nullable
-    String addressOf(long id);
-
     /** Takes an operator's or another node's word for where members listen; false where only the log counts. */
     default boolean learn(Map<Long, String> addresses) {
-        return false;
-    }
-
-    /** The leader, if it is known to be a node of raftify, which takes none of our requests; null otherwise. */
-    default @Nullable RaftifyLeader raftifyLeader(long leader, String address) {
-        return null;
-    }
-
-    /** Tells, and remembers, whether a call failed because a node of raftify listens there. */
-    default boolean isRaftify(Throwable trouble, String address) {
         return false;
     }
 }

@@ -1,31 +1,42 @@
 package dev.coracle;
 
-import dev.coracle.node.Failure;
 import dev.coracle.node.NodeConfig;
-import dev.coracle.node.Reply;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.Bootstrap;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
-import org.jspecify.annotations.Nullable;
 
 /** Our own: the log says who is a member, with which directory, and where it listens. */
 final class NativeMembership implements MembershipProtocol {
-    private final Engine<?, ?, ?> engine;
+    private final Replica<?, ?> replica;
+    private final DataDirectory directory;
+    private final Announcer announcer;
     private final Promotion promotion;
-    private final AtomicBoolean announcing = new AtomicBoolean();
+    private final LeaderSearch search;
+    private final Departure departure;
+    private final boolean learner;
 
-    NativeMembership(Engine<?, ?, ?> engine) {
-        this.engine = engine;
-        this.promotion = new Promotion(engine, engine.directory(), 0);
+    NativeMembership(
+            Replica<?, ?> replica,
+            DataDirectory directory,
+            Announcer announcer,
+            Promotion promotion,
+            LeaderSearch search,
+            Departure departure,
+            boolean learner) {
+        this.replica = replica;
+        this.directory = directory;
+        this.announcer = announcer;
+        this.promotion = promotion;
+        this.search = search;
+        this.departure = departure;
+        this.learner = learner;
     }
 
     @Override
-    public Replica.Membership firstMembership(ClusterFile file) {
-        return Replica.Membership.NONE;
+    public Membership firstMembership(ClusterFile file) {
+        return Membership.NONE;
     }
 
     @Override
@@ -35,10 +46,10 @@ final class NativeMembership implements MembershipProtocol {
 
     @Override
     public void configure(NodeConfig.Builder config, ClusterFile file) {
-        Replica<?, ?> replica = engine.replica();
+
         config.bootstrap(bootstrap(file))
                 .shareCommit(true)
-                .heartbeatNotes(new HashCheck(replica.hash(), engine::id, replica::membership));
+                .heartbeatNotes(new HashCheck(replica.hash(), file::id, replica::membership));
     }
 
     private static List<Bootstrap.Peer> bootstrap(ClusterFile file) {
@@ -62,13 +73,13 @@ final class NativeMembership implements MembershipProtocol {
     public CompletableFuture<Done> join(ClusterFile file, List<String> addresses, long deadlineNanos)
             throws StorageException {
         // Before the cluster hears of it: no crash must leave a learner that was to vote and has forgotten it.
-        engine.directory().setAwaitsVote(!engine.settings().learner);
-        return relay(new Join(file.id(), file.address(), file.incarnation()), addresses, deadlineNanos);
+        directory.setAwaitsVote(!learner);
+        return announcer.relay(new JoinTask(file.id(), file.address(), file.incarnation()), addresses, deadlineNanos);
     }
 
     @Override
     public CompletableFuture<Done> promoted() {
-        return engine.settings().learner ? CompletableFuture.completedFuture(Done.DONE) : promotion.promoted();
+        return learner ? CompletableFuture.completedFuture(Done.DONE) : promotion.promoted();
     }
 
     @Override
@@ -78,72 +89,21 @@ final class NativeMembership implements MembershipProtocol {
 
     @Override
     public void start() {
-        new LeaderSearch(engine, engine.settings().namedAddresses()).watch();
+        search.watch();
     }
 
     @Override
     public void membershipChanged() {
-        promotion.membershipChanged(engine.replica().membership().configuration());
-    }
-
-    private CompletableFuture<Done> relay(LeaderTask<Done> task, List<String> addresses, long deadlineNanos) {
-        return RelayedRequest.begin(engine.network(), engine.worker(), engine.clock(), addresses, task, deadlineNanos);
+        promotion.membershipChanged(replica.membership().configuration());
     }
 
     @Override
     public void announce() {
-        ClusterFile file = engine.file();
-        MemberTable.Known known = engine.replica().membership().table().member(engine.id());
-        if (known == null || engine.node() == null || engine.hasStopped()) {
-            return;
-        }
-        MemberTable.Known own = new MemberTable.Known(file.address(), file.incarnation());
-        if (own.equals(known) || !announcing.compareAndSet(false, true)) {
-            return;
-        }
-        long deadlineNanos = engine.requestDeadlineNanos();
-        LeaderTask<Done> task = new MemberTasks.Announce(engine.id(), own.address(), own.incarnation());
-        List<String> others = engine.contacts().others();
-        if (engine.leader() == engine.id() || others.isEmpty()) {
-            new Attempt<>(engine.route(), task, deadlineNanos, new Reply<>() {
-                        @Override
-                        public void done(Done done) {
-                            announced(own, null);
-                        }
-
-                        @Override
-                        public void failed(Failure failure) {
-                            announced(own, failure.text());
-                        }
-                    })
-                    .begin();
-        } else {
-            // Not by way of this node: a member that the leader cannot find does not know the leader.
-            var unused = relay(task, others, deadlineNanos)
-                    .whenComplete((nothing, failure) -> announced(own, failure == null ? null : failure.getMessage()));
-        }
-    }
-
-    private void announced(MemberTable.Known own, @Nullable String failure) {
-        announcing.set(false);
-        if (failure != null && !engine.hasStopped()) {
-            Engine.LOG.info(
-                    "{} could not tell the leader that it listens at {}: {}",
-                    Member.nameOf(engine.id()),
-                    own.address(),
-                    failure);
-            // What the log says may have changed, or another leader may take it.
-            engine.schedule(this::announce, TimeUnit.SECONDS.toNanos(1));
-        }
+        announcer.announce();
     }
 
     @Override
     public void removalApplied() {
-        engine.removed("the cluster removed it");
-    }
-
-    @Override
-    public @Nullable String addressOf(long id) {
-        return engine.file().peers().get(id);
+        departure.removed("the cluster removed it");
     }
 }

@@ -20,9 +20,9 @@ import java.util.function.Supplier;
  * when the client is closed.
  */
 final class OperatorCalls {
-    static final Duration LONGEST_SNAPSHOT = Duration.ofHours(1);
+    static final Duration MAX_SNAPSHOT = Duration.ofHours(1);
 
-    private static final int MOST_OPEN = 1024;
+    private static final int MAX_OPEN = 1024;
 
     /** How much later than another member the first address may answer, and still be the source of a backup. */
     private static final long FIRST_ADDRESS_NANOS = TimeUnit.MILLISECONDS.toNanos(700);
@@ -37,7 +37,7 @@ final class OperatorCalls {
     private final ClusterBinding cluster;
     private final Caller caller;
     private final World.Worker worker;
-    private final Requests.Side side;
+    private final RequestOrigin side;
     private final Duration timeout;
     private final AtomicLong numbers = new AtomicLong();
 
@@ -46,12 +46,12 @@ final class OperatorCalls {
 
     private volatile boolean closed;
 
-    OperatorCalls(ClusterBinding cluster, Caller caller, World.Worker worker, Requests.Side side, Duration timeout) {
+    OperatorCalls(ClusterBinding cluster, Caller caller, World.Worker worker, RequestOrigin side, Duration timeout) {
         this.cluster = cluster;
         this.caller = caller;
         this.worker = worker;
         this.side = side;
-        this.timeout = timeout.compareTo(LONGEST_SNAPSHOT) > 0 ? LONGEST_SNAPSHOT : timeout;
+        this.timeout = timeout.compareTo(MAX_SNAPSHOT) > 0 ? MAX_SNAPSHOT : timeout;
     }
 
     CompletableFuture<List<Member>> members() {
@@ -64,9 +64,9 @@ final class OperatorCalls {
 
     private CompletableFuture<List<MemberReport>> reports(Answer found) {
         // A silent member must get its report before the whole request times out.
-        Duration patience = Collections.min(List.of(MemberReport.PATIENCE, timeout.dividedBy(2)));
+        Duration patience = Collections.min(List.of(StatusCall.PATIENCE, timeout.dividedBy(2)));
         List<CompletableFuture<MemberReport>> reports = found.list().members().stream()
-                .map(member -> MemberReport.ask(caller, found.clusterId(), member, patience))
+                .map(member -> StatusCall.ask(caller, found.clusterId(), member, patience))
                 .toList();
         return CompletableFuture.allOf(reports.toArray(CompletableFuture[]::new))
                 .thenApply(done -> reports.stream().map(CompletableFuture::join).toList());
@@ -75,13 +75,13 @@ final class OperatorCalls {
     CompletableFuture<Long> snapshot(String address) {
         HostAndPort.require("address", address, 1);
         return run(
-                LONGEST_SNAPSHOT,
+                MAX_SNAPSHOT,
                 () -> find()
                         // A cluster of raft-rs's dialect takes snapshots, but refuses to list its members.
-                        .exceptionallyCompose(trouble ->
-                                cluster.acceptsAnyClusterAt(address) && endedBy(CallException.Kind.REFUSED, trouble)
+                        .exceptionallyCompose(error ->
+                                cluster.acceptsAnyClusterAt(address) && endedBy(CallException.Kind.REFUSED, error)
                                         ? CompletableFuture.completedFuture(new Answer(0, address, cluster.members()))
-                                        : CompletableFuture.failedFuture(trouble))
+                                        : CompletableFuture.failedFuture(error))
                         .thenCompose(found -> take(found.clusterId(), address)
                                 .thenCompose(taken -> taken.byOlderMember
                                         ? coverCommitted(found, address, taken)
@@ -90,7 +90,7 @@ final class OperatorCalls {
     }
 
     private CompletableFuture<Taken> take(long clusterId, String address) {
-        byte[] request = new ByteWriter().int64(LONGEST_SNAPSHOT.toNanos()).toByteArray();
+        byte[] request = new ByteWriter().int64(MAX_SNAPSHOT.toNanos()).toByteArray();
         return callWhileAlive(clusterId, address, CallKind.SNAPSHOT, request)
                 .thenApply(Calls.decoding(address, Taken::decode));
     }
@@ -122,7 +122,7 @@ final class OperatorCalls {
      */
     <T> CompletableFuture<T> atAnyMember(Function<Answer, CompletableFuture<T>> work) {
         return run(
-                LONGEST_SNAPSHOT,
+                MAX_SNAPSHOT,
                 () -> find().thenCompose(this::preferFirstAddress).thenCompose(found -> {
                     List<String> order = cluster.addresses();
                     order.sort(Comparator.comparing(cluster::awaits));
@@ -149,15 +149,14 @@ final class OperatorCalls {
 
     /** Searches twice if a known cluster is silent: a single lost or slow answer should not fail the request. */
     private CompletableFuture<Answer> find() {
-        return search().exceptionallyCompose(
-                        trouble -> cluster.id() != 0 && endedBy(CallException.Kind.DEADLINE, trouble)
-                                ? search()
-                                : CompletableFuture.failedFuture(trouble));
+        return search().exceptionallyCompose(error -> cluster.id() != 0 && endedBy(CallException.Kind.DEADLINE, error)
+                ? search()
+                : CompletableFuture.failedFuture(error));
     }
 
     /** Tells how the last call of a failed search ended. */
-    private static boolean endedBy(CallException.Kind kind, Throwable trouble) {
-        return Calls.cause(trouble).getCause() instanceof CallException last && last.kind() == kind;
+    private static boolean endedBy(CallException.Kind kind, Throwable error) {
+        return Calls.cause(error).getCause() instanceof CallException last && last.kind() == kind;
     }
 
     private CompletableFuture<Answer> search() {
@@ -170,9 +169,9 @@ final class OperatorCalls {
 
     /** A call that may take as long as a snapshot, but fails early if the member stops answering pings. */
     CompletableFuture<byte[]> callWhileAlive(long clusterId, String address, int kind, byte[] request) {
-        CompletableFuture<byte[]> call = call(clusterId, address, kind, request, LONGEST_SNAPSHOT);
+        CompletableFuture<byte[]> call = call(clusterId, address, kind, request, MAX_SNAPSHOT);
         CompletableFuture<byte[]> result = call.copy();
-        var unused = result.whenComplete((answer, trouble) -> call.cancel(false));
+        var unused = result.whenComplete((answer, error) -> call.cancel(false));
         watch(clusterId, address, result);
         return result;
     }
@@ -184,12 +183,12 @@ final class OperatorCalls {
                         return;
                     }
                     var unused = Calls.members(caller, clusterId, address, timeout)
-                            .whenComplete((list, trouble) -> {
-                                if (trouble != null
-                                        && (Calls.is(CallException.Kind.DEADLINE, trouble)
-                                                || Calls.is(CallException.Kind.UNREACHABLE, trouble)
-                                                || Calls.isOtherCluster(trouble))) {
-                                    result.completeExceptionally(trouble);
+                            .whenComplete((list, error) -> {
+                                if (error != null
+                                        && (Calls.is(CallException.Kind.DEADLINE, error)
+                                                || Calls.is(CallException.Kind.UNREACHABLE, error)
+                                                || Calls.isOtherCluster(error))) {
+                                    result.completeExceptionally(error);
                                 } else {
                                     watch(clusterId, address, result);
                                 }
@@ -205,17 +204,17 @@ final class OperatorCalls {
         open.put(number, promise);
         if (closed) {
             close();
-        } else if (open.size() > MOST_OPEN) {
-            fail(number, new IOException("the client has " + MOST_OPEN + " open requests already: wait for them"));
+        } else if (open.size() > MAX_OPEN) {
+            fail(number, new IOException("the client has " + MAX_OPEN + " open requests already: wait for them"));
         } else {
             worker.schedule(
                     () -> fail(number, new IOException("no answer in time, which is " + limit.toMillis() + " ms")),
                     limit.toNanos());
             var unused = CompletableFuture.completedFuture(request)
                     .thenComposeAsync(Supplier::get, worker::execute)
-                    .whenComplete((value, trouble) -> {
-                        if (trouble != null) {
-                            fail(number, Calls.cause(trouble));
+                    .whenComplete((value, error) -> {
+                        if (error != null) {
+                            fail(number, Calls.cause(error));
                         } else if (open.remove(number) != null) {
                             promise.answer(value);
                         }
@@ -224,10 +223,10 @@ final class OperatorCalls {
         return promise;
     }
 
-    private void fail(long number, Throwable trouble) {
+    private void fail(long number, Throwable error) {
         Promise<?> promise = open.remove(number);
         if (promise != null) {
-            promise.fail(trouble);
+            promise.fail(error);
         }
     }
 

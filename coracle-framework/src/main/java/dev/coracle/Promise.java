@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A future whose outcome is visible before its callbacks run. Completing a {@link CompletableFuture} runs its callbacks, which
  * neither a node's thread nor a thread that only waits or polls may do. So there are two steps: the node's thread <em>publishes</em>
- * the outcome, which all methods that wait or poll see at once, and {@link Answers} later <em>settles</em> the future. A future
+ * the outcome, which all methods that wait or poll see at once, and {@link CallbackDispatcher} later <em>settles</em> the future. A future
  * without callbacks is settled by the first thread that looks at it.
  *
  * <p>A thread that starts or stops waiting announces that and then looks for an outcome; the node's thread publishes the outcome
@@ -46,7 +46,7 @@ class Promise<T extends @Nullable Object> extends CompletableFuture<T> {
 
     private record Failed(Throwable cause) {}
 
-    private final Answers answers;
+    private final CallbackDispatcher answers;
 
     /** The value, {@link #NULL} or a {@link Failed}; null until it is published. Set once. */
     private volatile @Nullable Object outcome;
@@ -57,11 +57,11 @@ class Promise<T extends @Nullable Object> extends CompletableFuture<T> {
     /** Releases all other waiting threads. Created by the first of them. */
     private volatile @Nullable CountDownLatch others;
 
-    /** The promise that was answered before. Belongs to {@link Answers}. */
+    /** The promise that was answered before. Belongs to {@link CallbackDispatcher}. */
     @Nullable
     Promise<?> before;
 
-    Promise(Answers answers) {
+    Promise(CallbackDispatcher answers) {
         this.answers = answers;
     }
 

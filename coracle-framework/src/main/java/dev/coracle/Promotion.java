@@ -10,6 +10,8 @@ import dev.coracle.raft.ConfState;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Makes a member that has joined to vote a voter. It joins as a learner, which costs the cluster no majority, and asks the
@@ -17,7 +19,14 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * log says that it votes. The directory remembers that until then.
  */
 final class Promotion {
-    private final Engine<?, ?, ?> engine;
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+
+    private final NodeSlot node;
+    private final Replica<?, ?> replica;
+    private final Route route;
+    private final Lifecycle lifecycle;
+    private final World.Worker worker;
+    private final Timing timing;
     private final DataDirectory directory;
     private final AtomicBoolean asking = new AtomicBoolean();
     private final CompletableFuture<Done> promoted = new CompletableFuture<>();
@@ -28,8 +37,21 @@ final class Promotion {
     /** Why the last request failed. Written by the worker. */
     private volatile String reason = "it is catching up with the leader";
 
-    Promotion(Engine<?, ?, ?> engine, DataDirectory directory, long delayNanos) {
-        this.engine = engine;
+    Promotion(
+            NodeSlot node,
+            Replica<?, ?> replica,
+            Route route,
+            Lifecycle lifecycle,
+            World.Worker worker,
+            Timing timing,
+            DataDirectory directory,
+            long delayNanos) {
+        this.node = node;
+        this.replica = replica;
+        this.route = route;
+        this.lifecycle = lifecycle;
+        this.worker = worker;
+        this.timing = timing;
         this.directory = directory;
         this.delayNanos = delayNanos;
     }
@@ -45,11 +67,11 @@ final class Promotion {
     }
 
     private String warning() {
-        return Member.nameOf(engine.id()) + " does not vote yet: " + reason;
+        return Ids.nameOf(node.id()) + " does not vote yet: " + reason;
     }
 
     private boolean isWaiting() {
-        return engine.replica().membership().configuration().learners().contains(engine.id()) && directory.awaitsVote();
+        return replica.membership().configuration().learners().contains(node.id()) && directory.awaitsVote();
     }
 
     /** Takes notice of the members as they are now. The applier's. */
@@ -57,10 +79,10 @@ final class Promotion {
         if (!directory.awaitsVote()) {
             return;
         }
-        if (configuration.voters().contains(engine.id())) {
-            engine.worker().execute(this::end);
+        if (configuration.voters().contains(node.id())) {
+            worker.execute(this::end);
         } else {
-            engine.schedule(this::ask, delayNanos);
+            worker.schedule(this::ask, delayNanos);
         }
     }
 
@@ -69,18 +91,18 @@ final class Promotion {
             directory.setAwaitsVote(false);
             promoted.complete(Done.DONE);
         } catch (StorageException e) {
-            engine.onFailure(e);
+            lifecycle.fail(e);
         }
     }
 
     private void ask() {
-        RaftNode node = engine.node();
-        if (node == null || engine.hasStopped() || !isWaiting()) {
+        RaftNode running = node.get();
+        if (running == null || node.hasStopped() || !isWaiting()) {
             return;
         }
         if (asking.compareAndSet(false, true)) {
             // A linearizable read is answered when this member has applied all that the leader had committed.
-            node.read(engine.requestDeadlineNanos(), new Reply<>() {
+            running.read(timing.requestDeadlineNanos(), new Reply<>() {
                 @Override
                 public void done(Long index) {
                     request();
@@ -95,9 +117,10 @@ final class Promotion {
     }
 
     private void request() {
-        LeaderTask<List<Long>> task = new ChangeMembers(
-                List.of(engine.file().address()), List.of(new ConfChangeSingle(ConfChangeType.ADD_NODE, engine.id())));
-        new Attempt<>(engine.route(), task, engine.requestDeadlineNanos(), new Reply<>() {
+        LeaderTask<List<Long>> task = new ChangeMembersTask(
+                List.of(directory.member().address()),
+                List.of(new ConfChangeSingle(ConfChangeType.ADD_NODE, node.id())));
+        new Attempt<>(route, task, timing.requestDeadlineNanos(), new Reply<>() {
                     @Override
                     public void done(List<Long> ids) {
                         asking.set(false);
@@ -112,17 +135,17 @@ final class Promotion {
     }
 
     private void askAgain(Failure failure) {
-        engine.worker().execute(() -> {
+        worker.execute(() -> {
             asking.set(false);
             boolean news = !Contacts.withoutSilence(failure.text()).equals(Contacts.withoutSilence(reason));
             reason = failure.text();
-            if (news && isWaiting() && !engine.hasStopped()) {
-                Engine.LOG.warn("{}", warning());
+            if (news && isWaiting() && !node.hasStopped()) {
+                LOG.warn("{}", warning());
             }
             if (reason.contains(MajorityCheck.WAITS_FOR_OTHERS)) {
                 promoted.complete(Done.DONE);
             }
-            engine.schedule(this::ask, engine.electionNanos());
+            worker.schedule(this::ask, timing.electionNanos());
         });
     }
 }

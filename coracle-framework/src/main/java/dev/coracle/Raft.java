@@ -1,16 +1,13 @@
 package dev.coracle;
 
 import dev.coracle.codec.Dialect;
-import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
-import dev.coracle.raft.RawNode;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -48,22 +45,14 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
         implements Proposer<C, R>, AutoCloseable {
     private final Settings<C, R, S> settings;
     private final Engine<C, R, S> engine;
-    private final Requests<C, R> requests;
+    private final PendingRequests requests;
+    private final CommandSender<C, R> commands;
 
     Raft(Settings<C, R, S> settings, Engine<C, R, S> engine) {
         this.settings = settings;
         this.engine = engine;
-        this.requests = new Requests<>(
-                new Requests.Terms<>(
-                        settings.commands,
-                        settings.results,
-                        settings.commandCheck,
-                        engine::newNonce,
-                        settings.maxEntryBytes,
-                        settings.maxPendingBytes,
-                        settings.requestTimeout,
-                        settings::name),
-                engine);
+        this.requests = engine.requests();
+        this.commands = engine.commands();
     }
 
     /** Begins to configure a member that replicates {@code machine}, which nobody else may change from now on. */
@@ -90,7 +79,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      */
     @Override
     public CompletableFuture<R> propose(C command, Duration timeout) {
-        return requests.propose(command, timeout);
+        return commands.propose(command, timeout);
     }
 
     /**
@@ -101,7 +90,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * @throws IllegalArgumentException if the codec refuses the command
      */
     public CompletableFuture<Applied<R>> proposeWithIndex(C command) {
-        return requests.proposeWithIndex(command, settings.requestTimeout);
+        return commands.proposeWithIndex(command, settings.requestTimeout);
     }
 
     /**
@@ -109,7 +98,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * however often it must be tried. Sessions cost a place in the replicated state, so a client opens one and keeps it.
      */
     public CompletableFuture<ClientSession<C, R>> openSession() {
-        return requests.openSession();
+        return commands.openSession(window -> new ClientSession<>(commands, window));
     }
 
     /**
@@ -128,7 +117,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * @throws IllegalArgumentException if {@code nextSequence} is not greater than 0
      */
     public ClientSession<C, R> session(SessionId id, long nextSequence) {
-        return requests.session(id, nextSequence);
+        return new ClientSession<>(commands, SessionWindow.resumed(id, nextSequence));
     }
 
     /**
@@ -155,13 +144,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      */
     public <T extends @Nullable Object> CompletableFuture<T> read(
             Consistency consistency, Function<? super S, ? extends T> query, Duration timeout) {
-        return read(query, timeout, (node, deadlineNanos, reply) -> {
-            switch (consistency) {
-                case LINEARIZABLE -> node.read(deadlineNanos, reply);
-                case LEASE -> node.leaseRead(deadlineNanos, reply);
-                case STALE -> node.staleRead(deadlineNanos, reply);
-            }
-        });
+        return engine.reads().read(consistency, query, timeout);
     }
 
     /**
@@ -172,67 +155,20 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      */
     public <T extends @Nullable Object> CompletableFuture<T> readAt(
             long index, Function<? super S, ? extends T> query) {
-        return read(
-                query,
-                settings.requestTimeout,
-                (node, deadlineNanos, reply) -> node.readAt(index, deadlineNanos, reply));
+        return engine.reads().readAt(index, query);
     }
 
     /**
      * Completes when all members have applied an index, within {@link RaftBuilder#requestTimeout}. One that is down or far
      * behind lets the future fail, with its name in the text.
      */
-    @SuppressWarnings("NullAway") // The checker does not see that a value of Void is null.
     public CompletableFuture<@Nullable Void> awaitAppliedEverywhere(long index) {
-        long deadlineNanos = requests.deadline(settings.requestTimeout);
-        Promise<@Nullable Void> promise = engine.newPromise();
-        Requests<C, R>.Answer<@Nullable Void> answer = requests.newAnswer(promise, Requests.REQUEST_BYTES);
-        if (answer.isAdmitted()) {
-            new AppliedEverywhere(engine, index, deadlineNanos, new Reply<>() {
-                        @Override
-                        public void done(Done done) {
-                            answer.done(null);
-                        }
-
-                        @Override
-                        public void failed(Failure failure) {
-                            answer.readFailed(failure, deadlineNanos);
-                        }
-                    })
-                    .ask();
-        }
-        return promise;
-    }
-
-    /** A way to ask the node when it may be read. */
-    private interface ReadRequest {
-        void ask(RaftNode node, long deadlineNanos, Reply<Long> reply);
-    }
-
-    private <T extends @Nullable Object> CompletableFuture<T> read(
-            Function<? super S, ? extends T> query, Duration timeout, ReadRequest request) {
-        long deadlineNanos = requests.deadline(timeout);
-        Promise<T> promise = engine.newPromise();
-        Requests<C, R>.Answer<T> answer = requests.newReadAnswer(promise);
-        if (!answer.isAdmitted()) {
-            return promise;
-        }
-        RaftNode node = engine.node();
-        if (node == null) {
-            answer.failed(engine.notRunning());
-            return promise;
-        }
-        request.ask(
-                node,
-                deadlineNanos,
-                new LocalRead<S, T>(
-                        settings.machine, query, deadlineNanos, engine.route().overruns(), answer));
-        return promise;
+        return engine.reads().awaitAppliedEverywhere(index);
     }
 
     /** This member's id. */
     public long id() {
-        return engine.id();
+        return engine.node().id();
     }
 
     /** The address that the other members use, with the port that was bound. */
@@ -242,7 +178,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
 
     /** The member that leads, as far as this member knows. */
     public Optional<Member> leader() {
-        return engine.leaderMember();
+        return engine.view().leaderMember();
     }
 
     /**
@@ -250,7 +186,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * on the leader alone, see {@link RaftListener}.
      */
     public boolean isLeader() {
-        return engine.id() != RawNode.NONE && engine.leader() == engine.id();
+        return engine.node().leader() == id();
     }
 
     /**
@@ -258,43 +194,12 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * cluster takes requests then.
      */
     public CompletableFuture<Member> awaitLeader() {
-        Promise<Member> promise = engine.newPromise();
-        awaitLeader(requests.deadline(settings.requestTimeout), requests.newAnswer(promise, 0));
-        return promise;
-    }
-
-    private void awaitLeader(long deadlineNanos, Requests<C, R>.Answer<Member> answer) {
-        Reply<Long> reply = new Reply<>() {
-            @Override
-            public void done(Long index) {
-                Member leader = engine.leader(RawNode.NONE);
-                if (leader != null) {
-                    answer.done(leader);
-                } else {
-                    failed(new Failure(Failure.Kind.NO_LEADER, RawNode.NONE, "the leader's address is not known yet"));
-                }
-            }
-
-            @Override
-            public void failed(Failure failure) {
-                if (engine.hasStopped() || engine.nanoTime() - deadlineNanos >= 0) {
-                    answer.readFailed(failure, deadlineNanos);
-                    return;
-                }
-                engine.timer().schedule(() -> awaitLeader(deadlineNanos, answer), engine.tickNanos());
-            }
-        };
-        RaftNode node = engine.node();
-        if (node == null) {
-            reply.failed(engine.notRunning());
-        } else {
-            node.read(deadlineNanos, reply);
-        }
+        return engine.reads().awaitLeader();
     }
 
     /** The members, ascending by id, as of the last configuration that this member has applied. */
     public List<Member> members() {
-        return engine.members();
+        return engine.view().members();
     }
 
     /**
@@ -309,8 +214,8 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
 
     /** What this member knows about itself, without waiting. */
     public CompletableFuture<RaftStatus> statusAsync() {
-        Promise<RaftStatus> promise = engine.newPromise();
-        engine.requests().status(requests.deadline(settings.requestTimeout), requests.newAnswer(promise, 0));
+        Promise<RaftStatus> promise = requests.newPromise();
+        engine.status().status(requests.deadline(settings.requestTimeout), requests.newRequest(promise, 0));
         return promise;
     }
 
@@ -321,42 +226,14 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
 
     /** What each member says of itself, ascending by id; one that does not answer has a report that says so. */
     public CompletableFuture<List<MemberReport>> reports() {
-        Promise<List<MemberReport>> all = engine.newPromise();
-        Reply<List<MemberReport>> answer = requests.newAnswer(all, 0);
-        long deadlineNanos = requests.deadline(settings.requestTimeout);
-        engine.requests()
-                .status(
-                        deadlineNanos,
-                        LeaderTask.onDone(
-                                answer,
-                                status -> engine.timer()
-                                        .schedule(() -> collectReports(status, deadlineNanos, answer), 0)));
-        return all;
-    }
-
-    private void collectReports(RaftStatus status, long deadlineNanos, Reply<List<MemberReport>> answer) {
-        List<CompletableFuture<MemberReport>> reports = new ArrayList<>();
-        for (Member member : status.members()) {
-            CompletableFuture<MemberReport> report =
-                    member.id() == id() ? new CompletableFuture<>() : MemberReport.ask(engine.network(), member);
-            if (member.id() == id()) {
-                // The report asks the disk for its free space.
-                engine.worker().execute(() -> report.complete(engine.requests().report(status)));
-            }
-            engine.timer()
-                    .schedule(
-                            () -> report.complete(MemberReport.silent(member, "no answer in time")),
-                            Math.max(0, deadlineNanos - engine.nanoTime()));
-            reports.add(report);
-        }
-        var unused = CompletableFuture.allOf(reports.toArray(CompletableFuture[]::new))
-                .thenRun(() -> answer.done(
-                        reports.stream().map(CompletableFuture::join).toList()));
+        Promise<List<MemberReport>> promise = requests.newPromise();
+        engine.reports().collect(requests.deadline(settings.requestTimeout), requests.newRequest(promise, 0));
+        return promise;
     }
 
     /** Hands leadership to a voter; done when it leads. Nothing is done if it leads already. */
     public CompletableFuture<@Nullable Void> transferLeadership(long id) {
-        return requests.leadSilently(new Tasks.Transfer(id));
+        return requests.sendVoid(new TransferTask(id));
     }
 
     /**
@@ -365,9 +242,9 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * change a leader that is well, use {@link #transferLeadership}.
      */
     public void campaign() {
-        RaftNode node = engine.node();
+        RaftNode node = engine.node().get();
         if (node != null) {
-            node.campaign(requests.deadline(settings.requestTimeout), new Engine.Ignored<>());
+            node.campaign(requests.deadline(settings.requestTimeout), Replies.ignored());
         }
     }
 
@@ -376,13 +253,13 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * caller says: the member moves on to the next one. Any member, this one too, may be elected then.
      */
     public CompletableFuture<@Nullable Void> stepDown(long term) {
-        return requests.silently(
-                reply -> engine.requests().stepDown(term, requests.deadline(settings.requestTimeout), reply));
+        return requests.withoutResult(
+                reply -> engine.leadership().stepDown(term, requests.deadline(settings.requestTimeout), reply));
     }
 
     /** Ends a joint configuration that waits for it; refused if the configuration is not joint. */
     public CompletableFuture<@Nullable Void> leaveJoint() {
-        return requests.leadSilently(new MemberTasks.LeaveJoint());
+        return requests.sendVoid(new LeaveJointTask());
     }
 
     /**
@@ -391,12 +268,12 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * reaches none logs a warning, and takes a snapshot of what it knows to be committed.
      */
     public CompletableFuture<Long> snapshot() {
-        Promise<Long> promise = engine.newPromise();
-        Reply<Long> answer = requests.newAnswer(promise, 0);
-        engine.snapshotRequests()
+        Promise<Long> promise = requests.newPromise();
+        Reply<Long> answer = requests.newRequest(promise, 0);
+        engine.snapshots()
                 .take(
                         requests.deadline(settings.requestTimeout),
-                        LeaderTask.onDone(answer, snapshot -> answer.done(snapshot.index())));
+                        Replies.onDone(answer, snapshot -> answer.done(snapshot.index())));
         return promise;
     }
 
@@ -415,10 +292,9 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
         if (dialect() != Dialect.NATIVE) {
             throw new IllegalStateException(BackupSource.NO_BACKUPS);
         }
-        Promise<BackupSource.Opened> promise = engine.newPromise();
+        Promise<BackupSource.Opened> promise = requests.newPromise();
         engine.backups()
-                .source()
-                .open(requests.deadline(Requests.LONGEST), requests.newAnswer(promise, 0), promise::fail);
+                .open(requests.deadline(PendingRequests.LONGEST), requests.newRequest(promise, 0), promise::fail);
         BackupSource.Opened opened;
         try {
             opened = await(promise);
@@ -446,7 +322,8 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * is marked, so that it does not start again unless by {@link RaftBuilder#join}. The last voter cannot leave.
      */
     public CompletableFuture<@Nullable Void> leave() {
-        return requests.silently(reply -> engine.leave(requests.deadline(settings.requestTimeout), reply));
+        return requests.withoutResult(
+                reply -> engine.departure().leave(requests.deadline(settings.requestTimeout), reply));
     }
 
     /**
@@ -454,7 +331,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * is the same as {@link #leave}. The rules of {@link #change} apply.
      */
     public CompletableFuture<@Nullable Void> remove(long id) {
-        return id == engine.id() ? leave() : requests.leadSilently(new MemberTasks.Remove(id));
+        return id == engine.node().id() ? leave() : requests.sendVoid(new RemoveTask(id));
     }
 
     /**
@@ -466,7 +343,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * @throws IllegalArgumentException if there is nothing to change
      */
     public CompletableFuture<@Nullable Void> change(MemberChanges changes) {
-        return requests.leadSilently(changes.task());
+        return requests.sendVoid(changes.task());
     }
 
     /**
@@ -477,7 +354,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * future, so cancelling or completing it has no effect.
      */
     public CompletableFuture<StopReason> stopped() {
-        return engine.stoppedForApplication();
+        return engine.stopped();
     }
 
     /**
@@ -488,9 +365,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      */
     @Override
     public void close() {
-        engine.requests().handOver();
-        engine.stop(new StopReason(StopReason.Kind.CLOSED, "it was closed", null));
-        engine.awaitStopped();
+        engine.close();
     }
 
     Engine<C, R, S> engine() {

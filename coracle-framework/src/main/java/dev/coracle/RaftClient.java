@@ -138,7 +138,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
     }
 
     private final ClientRoute route;
-    private final Requests<C, R> requests;
+    private final CommandSender<C, R> commands;
 
     private RaftClient(Builder<C, R> builder, World world) {
         route = new ClientRoute(
@@ -147,17 +147,19 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
                 world.clock(),
                 world.networks().caller(builder.credentials),
                 world.threads().worker("coracle-client"));
-        requests = new Requests<>(
-                new Requests.Terms<>(
+        commands = new CommandSender<>(
+                new CommandSender.Options<>(
                         builder.commands,
                         builder.results,
                         builder.commandCheck,
+                        NativeFormat.INSTANCE,
                         world.random()::nextLong,
                         builder.maxEntryBytes,
-                        builder.maxPendingBytes,
-                        builder.requestTimeout,
                         setting -> setting),
-                new ClientSide(route, new Answers(world.threads(), builder.callbackExecutor)));
+                new PendingRequests(
+                        new ClientOrigin(route, new CallbackDispatcher(world.threads(), builder.callbackExecutor)),
+                        builder.maxPendingBytes,
+                        builder.requestTimeout));
     }
 
     /** Begins to configure a client for a cluster whose members have the same codecs. */
@@ -167,12 +169,12 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
 
     @Override
     public CompletableFuture<R> propose(C command) {
-        return requests.propose(command, requests.timeout());
+        return commands.propose(command, commands.timeout());
     }
 
     @Override
     public CompletableFuture<R> propose(C command, Duration timeout) {
-        return requests.propose(command, timeout);
+        return commands.propose(command, timeout);
     }
 
     /**
@@ -180,7 +182,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
      * was acknowledged before. The members' state machine must be a {@link QueryableStateMachine}.
      */
     public CompletableFuture<R> query(C question) {
-        return requests.query(question, requests.timeout());
+        return commands.query(question, commands.timeout());
     }
 
     /**
@@ -189,12 +191,12 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
      * @param timeout how long it may take, greater than 0
      */
     public CompletableFuture<R> query(C question, Duration timeout) {
-        return requests.query(question, timeout);
+        return commands.query(question, timeout);
     }
 
     /** Opens a session, as {@link Raft#openSession} does. */
     public CompletableFuture<ClientSession<C, R>> openSession() {
-        return requests.openSession();
+        return commands.openSession(window -> new ClientSession<>(commands, window));
     }
 
     /**
@@ -203,7 +205,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
      * @throws IllegalArgumentException if {@code nextSequence} is not greater than 0
      */
     public ClientSession<C, R> session(SessionId id, long nextSequence) {
-        return requests.session(id, nextSequence);
+        return new ClientSession<>(commands, SessionWindow.resumed(id, nextSequence));
     }
 
     /** The members as one of them listed them last; empty before the first request is answered. */

@@ -66,7 +66,13 @@ public final class RaftException extends RuntimeException {
     private final Certainty certainty;
     private final transient @Nullable Member leader;
 
-    RaftException(Kind kind, Certainty certainty, @Nullable Member leader, String text, @Nullable Throwable cause) {
+    /**
+     * Creates the failure of a request, for example in a test double of {@link Proposer}.
+     *
+     * @param leader the leader at the time of the failure, or null if it is unknown
+     */
+    public RaftException(
+            Kind kind, Certainty certainty, @Nullable Member leader, String text, @Nullable Throwable cause) {
         super(text, cause);
         this.kind = kind;
         this.certainty = certainty;

@@ -44,27 +44,68 @@ final class RaftifyLeader {
     /** How long a transfer may take before it is asked for again: raft-rs gives it an election timeout. */
     private static final long TRANSFER_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    private final Engine<?, ?, ?> engine;
-    private final RaftRsRules rules;
+    private final NodeSlot node;
+    private final Replica<?, ?> replica;
+    private final DataDirectory directory;
+    private final Contacts contacts;
+    private final RequestTimer timer;
+    private final Timing timing;
+    private final RaftifyFormat format;
     private final long id;
     private final RaftServiceClient client;
 
-    RaftifyLeader(Engine<?, ?, ?> engine, RaftRsRules rules, long id, RaftServiceClient client) {
-        this.engine = engine;
-        this.rules = rules;
+    RaftifyLeader(
+            NodeSlot node,
+            Replica<?, ?> replica,
+            DataDirectory directory,
+            Contacts contacts,
+            RequestTimer timer,
+            Timing timing,
+            RaftifyFormat format,
+            long id,
+            RaftServiceClient client) {
+        this.node = node;
+        this.replica = replica;
+        this.directory = directory;
+        this.contacts = contacts;
+        this.timer = timer;
+        this.timing = timing;
+        this.format = format;
         this.id = id;
         this.client = client;
     }
 
+    /** Translates a task into raftify's requests. Does not block; the reply is called exactly once. */
+    @SuppressWarnings("unchecked") // The reply's type is the result type of the task.
+    void perform(LeaderTask<?> task, long deadlineNanos, Reply<?> reply) {
+        if (task instanceof ProposeTask<?> command) {
+            if (!command.refusesEmpty(reply)) {
+                propose(command.data, deadlineNanos, (Reply<@Nullable Object>) reply);
+            }
+        } else if (task instanceof ReserveIdTask request) {
+            reserve(request.address(), deadlineNanos, (Reply<Ticket>) reply);
+        } else if (task instanceof ChangeMembersTask request) {
+            change(request.addresses(), request.changes(), deadlineNanos, (Reply<List<Long>>) reply);
+        } else if (task instanceof RemoveTask request) {
+            remove(request.id(), deadlineNanos, (Reply<Done>) reply);
+        } else if (task instanceof LeaveJointTask) {
+            leaveJoint(deadlineNanos, (Reply<Done>) reply);
+        } else if (task instanceof TransferTask request) {
+            transfer(request.target(), deadlineNanos, (Reply<Done>) reply);
+        } else {
+            reply.failed(Replies.refused("the leader is a node of raftify, which cannot do it"));
+        }
+    }
+
     private Duration left(long deadlineNanos) {
-        return Duration.ofNanos(Math.max(1, deadlineNanos - engine.nanoTime()));
+        return Duration.ofNanos(Math.max(1, deadlineNanos - timing.nanoTime()));
     }
 
     /** Does something with an answer, or fails as it means that there is none. */
     private <A> void onAnswer(CompletableFuture<A> call, Reply<?> reply, Consumer<A> next) {
-        var unused = call.whenComplete((answer, trouble) -> {
-            if (trouble != null) {
-                reply.failed(Wire.failure(trouble, id));
+        var unused = call.whenComplete((answer, error) -> {
+            if (error != null) {
+                reply.failed(Calls.failure(error, id));
             } else {
                 next.accept(answer);
             }
@@ -75,39 +116,37 @@ final class RaftifyLeader {
     private void await(BooleanSupplier isSo, String what, long deadlineNanos, Reply<?> reply, Runnable next) {
         if (isSo.getAsBoolean()) {
             next.run();
-        } else if (engine.hasStopped() || engine.nanoTime() - deadlineNanos >= 0) {
+        } else if (node.hasStopped() || timing.nanoTime() - deadlineNanos >= 0) {
             reply.failed(new Failure(Failure.Kind.UNKNOWN, id, "until now " + what + " is not in the log here"));
         } else {
-            engine.timer().schedule(() -> await(isSo, what, deadlineNanos, reply, next), POLL_NANOS);
+            timer.schedule(() -> await(isSo, what, deadlineNanos, reply, next), POLL_NANOS);
         }
     }
 
     private void awaitMembers(
-            Predicate<Replica.Membership> isSo, String what, long deadlineNanos, Reply<?> reply, Runnable next) {
-        await(() -> isSo.test(engine.replica().membership()), what, deadlineNanos, reply, next);
+            Predicate<Membership> isSo, String what, long deadlineNanos, Reply<?> reply, Runnable next) {
+        await(() -> isSo.test(replica.membership()), what, deadlineNanos, reply, next);
     }
 
     // ---- commands
 
     /** Replicates a command; done with what the state machine returned for it here. */
-    void propose(byte[] data, long deadlineNanos, Reply<@Nullable Object> reply) {
-        byte[] context = rules.nextContext();
+    private void propose(byte[] data, long deadlineNanos, Reply<@Nullable Object> reply) {
+        byte[] context = format.nextContext();
         Entry entry = new Entry(0, 0, EntryType.NORMAL, data, context);
-        rules.await(context, reply);
-        engine.timer()
-                .schedule(
-                        () -> giveUp(
-                                context,
-                                reply,
-                                new Failure(
-                                        Failure.Kind.UNKNOWN,
-                                        id,
-                                        Member.nameOf(id)
-                                                + " was handed the command, and it is not in the log here until now")),
-                        Math.max(0, deadlineNanos - engine.nanoTime()));
-        var unused = client.sendMessage(new Message.Propose(engine.id(), id, List.of(entry)), left(deadlineNanos))
-                .whenComplete((taken, trouble) -> {
-                    Failure failure = trouble == null ? null : Wire.failure(trouble, id);
+        format.await(context, reply);
+        timer.schedule(
+                () -> giveUp(
+                        context,
+                        reply,
+                        new Failure(
+                                Failure.Kind.UNKNOWN,
+                                id,
+                                Ids.nameOf(id) + " was handed the command, and it is not in the log here until now")),
+                Math.max(0, deadlineNanos - timing.nanoTime()));
+        var unused = client.sendMessage(new Message.Propose(node.id(), id, List.of(entry)), left(deadlineNanos))
+                .whenComplete((taken, error) -> {
+                    Failure failure = error == null ? null : Calls.failure(error, id);
                     if (failure != null && failure.certainty() != Failure.Certainty.UNKNOWN) {
                         giveUp(context, reply, failure);
                     }
@@ -116,7 +155,7 @@ final class RaftifyLeader {
 
     /** Tells that a command was not seen, unless the applier told its result. */
     private void giveUp(byte[] context, Reply<@Nullable Object> reply, Failure failure) {
-        if (rules.forget(context)) {
+        if (format.forget(context)) {
             reply.failed(failure);
         }
     }
@@ -124,27 +163,27 @@ final class RaftifyLeader {
     // ---- members
 
     /** Gets an id for a node that wants to join. */
-    void reserve(String address, long deadlineNanos, Reply<Ticket> reply) {
+    private void reserve(String address, long deadlineNanos, Reply<Ticket> reply) {
         onAnswer(client.requestId(new RequestIdArgs(address), left(deadlineNanos)), reply, answer -> {
             if (answer.code() == ResultCode.OK && answer.error().isEmpty()) {
                 try {
                     reply.done(new Ticket(
-                            engine.file().clusterId(),
+                            directory.member().clusterId(),
                             answer.reservedId(),
                             answer.leaderId(),
                             addresses(answer.peers())));
                 } catch (CodecException e) {
-                    reply.failed(LeaderTask.refused("the leader's ticket cannot be read: " + e.getMessage()));
+                    reply.failed(Replies.refused("the leader's ticket cannot be read: " + e.getMessage()));
                 }
             } else {
-                reply.failed(LeaderTask.refused("the leader gives no ticket: " + answer.error()));
+                reply.failed(Replies.refused("the leader gives no ticket: " + answer.error()));
             }
         });
     }
 
     /** Where the members of an answer of raftify's listen. */
     static SortedMap<Long, String> addresses(Bytes peers) throws CodecException {
-        SortedMap<Long, String> addresses = ClusterFile.byId();
+        SortedMap<Long, String> addresses = Ids.byId();
         Peers.decode(peers.array())
                 .peers()
                 .forEach((id, peer) -> addresses.put(id, SocketAddresses.format(peer.address())));
@@ -152,7 +191,8 @@ final class RaftifyLeader {
     }
 
     /** Changes members; done with the ids once this member's log has all of it. */
-    void change(List<String> addresses, List<ConfChangeSingle> changes, long deadlineNanos, Reply<List<Long>> reply) {
+    private void change(
+            List<String> addresses, List<ConfChangeSingle> changes, long deadlineNanos, Reply<List<Long>> reply) {
         ChangeConfigArgs args = new ChangeConfigArgs(addresses, changes);
         onAnswer(client.changeConfig(args, left(deadlineNanos)), reply, answer -> {
             Failure failure = failure(answer);
@@ -177,7 +217,7 @@ final class RaftifyLeader {
         }
         String text = "the leader says " + answer.resultType() + ": " + answer.error();
         return switch (answer.resultType()) {
-            case REJECTED -> LeaderTask.refused(text);
+            case REJECTED -> Replies.refused(text);
             case WRONG_LEADER -> new Failure(Failure.Kind.NO_LEADER, id, text);
             case SUCCESS, TIMEOUT_ERROR, UNKNOWN_ERROR -> new Failure(Failure.Kind.UNKNOWN, id, text);
         };
@@ -200,21 +240,21 @@ final class RaftifyLeader {
     }
 
     /** Removes a member. A leader would end at once when it removes itself, so that another one has to lead before. */
-    void remove(long member, long deadlineNanos, Reply<Done> reply) {
-        ConfState configuration = engine.replica().membership().configuration();
+    private void remove(long member, long deadlineNanos, Reply<Done> reply) {
+        ConfState configuration = replica.membership().configuration();
         if (!configuration.contains(member)) {
             reply.done(Done.DONE);
         } else if (configuration.voters().stream().allMatch(voter -> voter == member)) {
-            reply.failed(LeaderTask.refused(
-                    Member.nameOf(member) + " is the last voter, without which there is no cluster; close it instead"));
+            reply.failed(Replies.refused(
+                    Ids.nameOf(member) + " is the last voter, without which there is no cluster; close it instead"));
         } else if (member == id) {
             List<Long> others = new ArrayList<>(configuration.voters());
             others.remove(member);
-            long successor = others.contains(engine.id()) ? engine.id() : others.get(0);
+            long successor = others.contains(node.id()) ? node.id() : others.get(0);
             transfer(successor, deadlineNanos, new Reply<>() {
                 @Override
                 public void done(Done done) {
-                    reply.failed(new Failure(Failure.Kind.NOT_LEADER, successor, Member.nameOf(id) + " led"));
+                    reply.failed(new Failure(Failure.Kind.NOT_LEADER, successor, Ids.nameOf(id) + " led"));
                 }
 
                 @Override
@@ -223,14 +263,14 @@ final class RaftifyLeader {
                 }
             });
         } else {
-            String address = engine.contacts().addressOf(member);
+            String address = contacts.addressOf(member);
             List<ConfChangeSingle> changes = List.of(new ConfChangeSingle(ConfChangeType.REMOVE_NODE, member));
             ChangeConfigArgs args = new ChangeConfigArgs(List.of(address == null ? "0.0.0.0:0" : address), changes);
             onAnswer(client.changeConfig(args, left(deadlineNanos)), reply, answer -> {
                 Failure failure = failure(answer);
                 if (failure != null) {
                     reply.failed(failure);
-                } else if (member == engine.id()) {
+                } else if (member == node.id()) {
                     // Who is removed may never hear of it from the log.
                     reply.done(Done.DONE);
                 } else {
@@ -246,9 +286,9 @@ final class RaftifyLeader {
     }
 
     /** Ends a joint configuration. */
-    void leaveJoint(long deadlineNanos, Reply<Done> reply) {
-        if (!engine.replica().membership().configuration().isJoint()) {
-            reply.failed(LeaderTask.refused("the configuration is not joint"));
+    private void leaveJoint(long deadlineNanos, Reply<Done> reply) {
+        if (!replica.membership().configuration().isJoint()) {
+            reply.failed(Replies.refused("the configuration is not joint"));
             return;
         }
         onAnswer(
@@ -263,11 +303,11 @@ final class RaftifyLeader {
     }
 
     /** Hands leadership to a voter; done when it leads. */
-    void transfer(long target, long deadlineNanos, Reply<Done> reply) {
+    private void transfer(long target, long deadlineNanos, Reply<Done> reply) {
         if (target == id) {
             reply.done(Done.DONE);
-        } else if (!engine.replica().membership().configuration().voters().contains(target)) {
-            reply.failed(LeaderTask.refused("id: " + Long.toUnsignedString(target) + " is no voter"));
+        } else if (!replica.membership().configuration().voters().contains(target)) {
+            reply.failed(Replies.refused("id: " + Long.toUnsignedString(target) + " is no voter"));
         } else {
             askToTransfer(target, deadlineNanos, reply);
         }
@@ -275,8 +315,8 @@ final class RaftifyLeader {
 
     /** Asks until it is so: the target may not have been ready, which nobody tells. */
     private void askToTransfer(long target, long deadlineNanos, Reply<Done> reply) {
-        Message request = new Message.TransferLeader(target, id, engine.term());
-        long untilNanos = Math.min(deadlineNanos, engine.nanoTime() + TRANSFER_NANOS);
+        Message request = new Message.TransferLeader(target, id, node.term());
+        long untilNanos = Math.min(deadlineNanos, timing.nanoTime() + TRANSFER_NANOS);
         onAnswer(
                 client.sendMessage(request, left(deadlineNanos)),
                 reply,
@@ -284,20 +324,20 @@ final class RaftifyLeader {
     }
 
     private void awaitLeader(long target, long untilNanos, long deadlineNanos, Reply<Done> reply) {
-        long leader = engine.leader();
+        long leader = node.leader();
         if (leader == target) {
             reply.done(Done.DONE);
-        } else if (engine.hasStopped()) {
-            reply.failed(engine.notRunning());
-        } else if (engine.nanoTime() - deadlineNanos >= 0) {
+        } else if (node.hasStopped()) {
+            reply.failed(node.notRunning());
+        } else if (timing.nanoTime() - deadlineNanos >= 0) {
             reply.failed(new Failure(
-                    Failure.Kind.REFUSED_TRANSFER, leader, Member.nameOf(target) + " did not come to lead in time"));
-        } else if (engine.nanoTime() - untilNanos < 0) {
-            engine.timer().schedule(() -> awaitLeader(target, untilNanos, deadlineNanos, reply), POLL_NANOS);
+                    Failure.Kind.REFUSED_TRANSFER, leader, Ids.nameOf(target) + " did not come to lead in time"));
+        } else if (timing.nanoTime() - untilNanos < 0) {
+            timer.schedule(() -> awaitLeader(target, untilNanos, deadlineNanos, reply), POLL_NANOS);
         } else if (leader == id) {
             askToTransfer(target, deadlineNanos, reply);
         } else {
-            reply.failed(new Failure(Failure.Kind.NOT_LEADER, leader, Member.nameOf(id) + " does not lead any more"));
+            reply.failed(new Failure(Failure.Kind.NOT_LEADER, leader, Ids.nameOf(id) + " does not lead any more"));
         }
     }
 }

@@ -160,7 +160,7 @@ final class RaftifyRounds<A> {
             try {
                 var unused = question.ask(
                                 caller.raftService(address), Duration.ofNanos(Math.min(leftNanos, TURN_NANOS)))
-                        .whenComplete((answer, trouble) -> worker.execute(() -> take(answer, trouble, position)));
+                        .whenComplete((answer, error) -> worker.execute(() -> take(answer, error, position)));
             } catch (IllegalArgumentException e) {
                 last = address + ": " + e.getMessage();
                 ask(position + 1);
@@ -168,11 +168,11 @@ final class RaftifyRounds<A> {
         }
     }
 
-    private void take(@Nullable A answer, @Nullable Throwable trouble, int position) {
+    private void take(@Nullable A answer, @Nullable Throwable error, int position) {
         String address = addresses.get(position);
         if (answer == null) {
             Throwable cause =
-                    trouble instanceof CompletionException && trouble.getCause() != null ? trouble.getCause() : trouble;
+                    error instanceof CompletionException && error.getCause() != null ? error.getCause() : error;
             if (!answered) {
                 last = cause == null ? address + ": no answer" : String.valueOf(cause.getMessage());
             }

@@ -16,6 +16,7 @@ import dev.coracle.codec.raftify.RequestIdArgs;
 import dev.coracle.codec.raftify.RequestIdResponse;
 import dev.coracle.codec.raftify.ResultCode;
 import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.ConfChangeSingle;
 import dev.coracle.transport.grpc.RaftServiceHandler;
@@ -25,44 +26,76 @@ import java.util.SortedMap;
 import java.util.StringJoiner;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Answers raftify's requests. Any member answers; what the leader must do is passed on to it. In a native cluster as far
  * as they make sense there: addresses come from the log alone, and a node of raftify itself cannot join.
  */
 final class RaftifyService<C, R extends @Nullable Object> implements RaftServiceHandler {
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+
     private static final long POLL_NANOS = 5_000_000;
 
-    private final Engine<C, R, ?> engine;
+    private final NodeSlot node;
+    private final Replica<?, ?> replica;
+    private final MemberView view;
+    private final Route route;
+    private final MembershipProtocol protocol;
+    private final LocalStatus localStatus;
+    private final SnapshotTaker snapshots;
+    private final World.Worker worker;
     private final Settings<C, R, ?> settings;
 
-    RaftifyService(Engine<C, R, ?> engine, Settings<C, R, ?> settings) {
-        this.engine = engine;
+    RaftifyService(
+            NodeSlot node,
+            Replica<?, ?> replica,
+            MemberView view,
+            Route route,
+            MembershipProtocol protocol,
+            LocalStatus localStatus,
+            SnapshotTaker snapshots,
+            World.Worker worker,
+            Settings<C, R, ?> settings) {
+        this.node = node;
+        this.replica = replica;
+        this.view = view;
+        this.route = route;
+        this.protocol = protocol;
+        this.localStatus = localStatus;
+        this.snapshots = snapshots;
+        this.worker = worker;
         this.settings = settings;
     }
 
     private <T extends @Nullable Object> void lead(
             LeaderTask<T> task, Consumer<? super T> done, Consumer<Failure> failed) {
-        new Attempt<>(engine.route(), task, deadlineNanos(), LeaderTask.reply(done, failed)).begin();
+        new Attempt<>(route, task, deadlineNanos(), Replies.of(done, failed)).begin();
     }
 
     private long deadlineNanos() {
-        return engine.nanoTime() + settings.requestTimeout.toNanos();
+        return route.nanoTime() + settings.requestTimeout.toNanos();
     }
 
     @Override
     public void requestId(RequestIdArgs args, Reply<RequestIdResponse> reply) {
         // raftify's tickets name no cluster: the one that was asked is meant.
-        LeaderTask<Ticket> task = new MemberTasks.Reserve(settings.clusterName, args.raftAddr(), 0);
+        LeaderTask<Ticket> task = new ReserveIdTask(settings.clusterName, args.raftAddr(), 0);
         lead(
                 task,
                 ticket -> {
-                    String leader = engine.contacts().addressOf(ticket.leader());
+                    Member leader = view.leader(ticket.leader());
                     reply.done(new RequestIdResponse(
-                            ResultCode.OK, ticket.leader(), leader == null ? "" : leader, ticket.id(), peers(), ""));
+                            ResultCode.OK,
+                            ticket.leader(),
+                            leader == null ? "" : leader.address(),
+                            ticket.id(),
+                            peers(),
+                            ""));
                 },
                 failure -> reply.done(
-                        new RequestIdResponse(ResultCode.ERROR, engine.leader(), "", 0, peers(), failure.text())));
+                        new RequestIdResponse(ResultCode.ERROR, node.leader(), "", 0, peers(), failure.text())));
     }
 
     @Override
@@ -77,7 +110,7 @@ final class RaftifyService<C, R extends @Nullable Object> implements RaftService
             return;
         }
         lead(
-                new ChangeMembers(args.addrs(), args.changes()),
+                new ChangeMembersTask(args.addrs(), args.changes()),
                 ids -> answerWhenApplied(args.changes(), ids, deadlineNanos(), reply),
                 failure ->
                         reply.done(new ChangeConfigResponse(resultType(failure), List.of(), peers(), failure.text())));
@@ -90,11 +123,11 @@ final class RaftifyService<C, R extends @Nullable Object> implements RaftService
         for (int i = 0; i < Math.min(ids.size(), changes.size()); i++) {
             named.add(new ConfChangeSingle(changes.get(i).type(), ids.get(i)));
         }
-        boolean applied = RaftifyLeader.isIn(engine.replica().membership().configuration(), named);
-        if (applied || engine.hasStopped() || engine.nanoTime() - deadlineNanos >= 0) {
+        boolean applied = RaftifyLeader.isIn(replica.membership().configuration(), named);
+        if (applied || node.hasStopped() || route.nanoTime() - deadlineNanos >= 0) {
             reply.done(new ChangeConfigResponse(ChangeConfigResultType.SUCCESS, ids, peers(), ""));
         } else {
-            engine.schedule(() -> answerWhenApplied(changes, ids, deadlineNanos, reply), POLL_NANOS);
+            worker.schedule(() -> answerWhenApplied(changes, ids, deadlineNanos, reply), POLL_NANOS);
         }
     }
 
@@ -126,7 +159,7 @@ final class RaftifyService<C, R extends @Nullable Object> implements RaftService
             return;
         }
         lead(
-                new Tasks.Propose<>(engine.replica().rules().wrap(command), settings.results),
+                new ProposeTask<>(replica.format().wrap(command), settings.results),
                 result -> reply.done(new ProposeResponse("")),
                 failure -> reply.done(new ProposeResponse(failure.text())));
     }
@@ -141,7 +174,7 @@ final class RaftifyService<C, R extends @Nullable Object> implements RaftService
             ApplicationCode.check(command, settings.commands, settings.commandCheck);
             return null;
         } catch (CommandRefusedException e) {
-            return "msg: it is refused: " + e.text();
+            return "msg: it is refused: " + e.getMessage();
         } catch (IllegalArgumentException e) {
             return "msg: it is no command: " + e.getMessage();
         }
@@ -149,7 +182,7 @@ final class RaftifyService<C, R extends @Nullable Object> implements RaftService
 
     @Override
     public void getPeers(Reply<GetPeersResponse> reply) {
-        reply.done(new GetPeersResponse(peersJson(engine.members())));
+        reply.done(new GetPeersResponse(peersJson(view.members())));
     }
 
     /** raftify's JSON of the members. */
@@ -169,14 +202,14 @@ final class RaftifyService<C, R extends @Nullable Object> implements RaftService
 
     /** The members in raftify's bytes, which have addresses in digits only: who goes by a name is left out. */
     private Bytes peers() {
-        SortedMap<Long, dev.coracle.codec.Peers.Peer> peers = ClusterFile.byId();
-        for (Member member : engine.members()) {
+        SortedMap<Long, dev.coracle.codec.Peers.Peer> peers = Ids.byId();
+        for (Member member : view.members()) {
             try {
                 peers.put(
                         member.id(),
                         new dev.coracle.codec.Peers.Peer(SocketAddresses.parse(member.address()), role(member), null));
             } catch (IllegalArgumentException e) {
-                Engine.LOG.debug("{} is left out of raftify's answer", member, e);
+                LOG.debug("{} is left out of raftify's answer", member, e);
             }
         }
         return Bytes.of(dev.coracle.codec.Peers.of(peers).encode());
@@ -184,7 +217,7 @@ final class RaftifyService<C, R extends @Nullable Object> implements RaftService
 
     @Override
     public void setPeers(Peers peers, Reply<Empty> reply) {
-        SortedMap<Long, String> addresses = ClusterFile.byId();
+        SortedMap<Long, String> addresses = Ids.byId();
         for (Peer peer : peers.peers()) {
             try {
                 addresses.put(peer.nodeId(), SocketAddresses.format(SocketAddresses.parse(peer.addr())));
@@ -193,7 +226,7 @@ final class RaftifyService<C, R extends @Nullable Object> implements RaftService
                 return;
             }
         }
-        if (engine.protocol().learn(addresses)) {
+        if (protocol.learn(addresses)) {
             reply.done(new Empty());
         } else {
             reply.failed("the members of this cluster, with their addresses, come from its log; use ChangeConfig");
@@ -202,24 +235,21 @@ final class RaftifyService<C, R extends @Nullable Object> implements RaftService
 
     @Override
     public void leaveJoint(Reply<Empty> reply) {
-        lead(new MemberTasks.LeaveJoint(), nothing -> reply.done(new Empty()), failure -> reply.failed(failure.text()));
+        lead(new LeaveJointTask(), nothing -> reply.done(new Empty()), failure -> reply.failed(failure.text()));
     }
 
     @Override
     public void debugNode(Reply<DebugNodeResponse> reply) {
-        engine.requests()
-                .status(
-                        deadlineNanos(),
-                        LeaderTask.reply(
-                                status -> reply.done(new DebugNodeResponse(status.toJson())),
-                                failure -> reply.failed(failure.text())));
+        localStatus.status(
+                deadlineNanos(),
+                Replies.of(
+                        status -> reply.done(new DebugNodeResponse(status.toJson())),
+                        failure -> reply.failed(failure.text())));
     }
 
     @Override
     public void createSnapshot(Reply<Empty> reply) {
-        engine.snapshotRequests()
-                .take(
-                        deadlineNanos(),
-                        LeaderTask.reply(index -> reply.done(new Empty()), failure -> reply.failed(failure.text())));
+        snapshots.take(
+                deadlineNanos(), Replies.of(index -> reply.done(new Empty()), failure -> reply.failed(failure.text())));
     }
 }

@@ -32,7 +32,7 @@ record RaftifyTicket(long id, List<Member> members) {
             SocketAddresses.parse(own);
             CompletableFuture<RequestIdResponse> answer =
                     RaftifyRounds.requestId(caller, worker, world.clock(), addresses, own, deadlineNanos);
-            MemberStart.await(world.threads(), answer);
+            Waits.duringStart(world.threads(), answer);
             ticket = of(answer.join());
         } catch (CompletionException e) {
             @Nullable Throwable cause = e.getCause();
@@ -47,7 +47,7 @@ record RaftifyTicket(long id, List<Member> members) {
             if (member.id() == ticket.id) {
                 throw new StartException(
                         StartException.Kind.REFUSED,
-                        own + " is the address of " + Member.nameOf(ticket.id)
+                        own + " is the address of " + Ids.nameOf(ticket.id)
                                 + " of the cluster, whose votes and entries an empty directory would forget. Start it with"
                                 + " the directory that it had; or have a member remove it, or give this node another"
                                 + " address, and let it join then");
@@ -67,7 +67,7 @@ record RaftifyTicket(long id, List<Member> members) {
         if (answer.reservedId() == answer.leaderId()) {
             throw new StartException(
                     StartException.Kind.REFUSED,
-                    "the leader, " + Member.nameOf(answer.leaderId())
+                    "the leader, " + Ids.nameOf(answer.leaderId())
                             + ", gives its own id away: a node of raftify that joined by a snapshot does not know itself."
                             + " Have another node lead, and join then");
         }

@@ -49,7 +49,7 @@ final class Reconfiguration {
         }
     }
 
-    private final LocalNode local;
+    private final TaskContext local;
     private final Goal goal;
     private final long deadlineNanos;
     private final Reply<Done> reply;
@@ -60,7 +60,7 @@ final class Reconfiguration {
     /** The new voters that were added as learners first. */
     private List<Long> joiners = List.of();
 
-    Reconfiguration(LocalNode local, Goal goal, long deadlineNanos, Reply<Done> reply) {
+    Reconfiguration(TaskContext local, Goal goal, long deadlineNanos, Reply<Done> reply) {
         this.local = local;
         this.goal = goal;
         this.deadlineNanos = deadlineNanos;
@@ -76,13 +76,13 @@ final class Reconfiguration {
         } else if (change.gaining().isEmpty() && change.losing().isEmpty()) {
             finish(now);
         } else if (change.newcomers().isEmpty() || goal.need() == MajorityCheck.Need.ALL) {
-            check(change, deadlineNanos, LeaderTask.reply(proven -> changeVoters(change), this::fail));
+            check(change, deadlineNanos, Replies.of(proven -> changeVoters(change), this::fail));
         } else if (change.hasMajority(VoterChange.without(change.voters(), change.newcomers()))) {
             long nowNanos = local.clock().nanoTime();
             check(
                     change,
                     nowNanos + Math.min(QUICK_CHECK_NANOS, (deadlineNanos - nowNanos) / 2),
-                    LeaderTask.reply(proven -> changeVoters(change), failure -> addAsLearners(change)));
+                    Replies.of(proven -> changeVoters(change), failure -> addAsLearners(change)));
         } else {
             addAsLearners(change);
         }
@@ -99,7 +99,7 @@ final class Reconfiguration {
         check(
                 change,
                 deadlineNanos,
-                LeaderTask.onDone(
+                Replies.onDone(
                         reply,
                         proven -> local.handOver(VoterChange.without(proven, change.gaining()), deadlineNanos, reply)));
     }
@@ -109,12 +109,12 @@ final class Reconfiguration {
             return MajorityCheck.waiting("the configuration is joint and must be left first");
         }
         if (change.voters().isEmpty()) {
-            return LeaderTask.refused("no voter would be left, and without one there is no cluster");
+            return Replies.refused("no voter would be left, and without one there is no cluster");
         }
         long removed = removedVoters(change);
         int voters = change.before().voters().size();
-        if (removed > 1 && 2 * removed >= voters && local.replica().rules().waitsForSilentVoters()) {
-            return LeaderTask.refused("changes: " + removed + " of " + voters
+        if (removed > 1 && 2 * removed >= voters && local.rules().waitsForSilentVoters()) {
+            return Replies.refused("changes: " + removed + " of " + voters
                     + " voters would go at once, which is half of them or more; remove them one after the other");
         }
         return null;
@@ -156,7 +156,7 @@ final class Reconfiguration {
                 changes.toList(),
                 ConfChangeTransition.AUTO,
                 now,
-                LeaderTask.reply(
+                Replies.of(
                         next -> {
                             reached = next;
                             resume(next);
@@ -166,14 +166,13 @@ final class Reconfiguration {
 
     /** Continues after a step, unless another request has changed one of the same members since. */
     private void resume(ConfState last) {
-        local.withMembership(deadlineNanos, LeaderTask.<Done>reply(reply::done, this::fail), members -> {
+        local.withMembership(deadlineNanos, Replies.<Done>of(reply::done, this::fail), members -> {
             for (ConfChangeSingle change : goal.changes()) {
                 long id = change.nodeId();
                 MemberTable.Known added = goal.news().get(id);
                 if (role(last, id) != role(members.configuration(), id)
-                        || (added != null
-                                && local.replica().rules().additionFault(id, added.address(), members) != null)) {
-                    fail(LeaderTask.refused("another request has changed " + Member.nameOf(id) + " meanwhile"));
+                        || (added != null && local.rules().additionFault(id, added.address(), members) != null)) {
+                    fail(Replies.refused("another request has changed " + Ids.nameOf(id) + " meanwhile"));
                     return;
                 }
             }
@@ -204,7 +203,7 @@ final class Reconfiguration {
                         .toList(),
                 goal.transition(),
                 now,
-                LeaderTask.reply(next -> reply.done(Done.DONE), this::fail));
+                Replies.of(next -> reply.done(Done.DONE), this::fail));
     }
 
     private void submit(
@@ -212,13 +211,13 @@ final class Reconfiguration {
             ConfChangeTransition transition,
             ConfState expected,
             Reply<ConfState> applied) {
-        DialectRules rules = local.replica().rules();
+        LogFormat format = local.replica().format();
         List<MemberTable.Known> context =
                 changes.stream().map(change -> known(change.nodeId())).toList();
         local.node()
                 .changeConfiguration(
-                        new ConfChangeV2(transition, changes, rules.changeContext(context)),
-                        rules.nextContext(),
+                        new ConfChangeV2(transition, changes, format.changeContext(context)),
+                        format.nextContext(),
                         expected,
                         deadlineNanos,
                         applied);

@@ -100,7 +100,7 @@ final class RelayedRequest<T extends @Nullable Object> {
                                             CallKind.DIALECT,
                                             new byte[0],
                                             Duration.ofNanos(turnNanos))
-                                    .handle((answer, trouble) -> address))
+                                    .handle((answer, error) -> address))
                     .thenAccept(this::ask);
         }
     }
@@ -111,25 +111,25 @@ final class RelayedRequest<T extends @Nullable Object> {
 
     private void ask(String address) {
         long turnNanos = Math.max(1, turnNanos());
-        byte[] request = Wire.request(task, true, Attempt.lessMargin(turnNanos));
+        byte[] request = TaskCodec.request(task, true, Attempt.lessMargin(turnNanos));
         try {
             var unused = caller.call(address, task.kind(), request, Duration.ofNanos(turnNanos))
-                    .whenComplete((answer, trouble) -> worker.execute(() -> take(answer, trouble, address)));
+                    .whenComplete((answer, error) -> worker.execute(() -> take(answer, error, address)));
         } catch (IllegalArgumentException e) {
-            goOn(LeaderTask.refused(String.valueOf(e.getMessage())), address);
+            goOn(Replies.refused(String.valueOf(e.getMessage())), address);
         }
     }
 
-    private void take(byte @Nullable [] answer, @Nullable Throwable trouble, String address) {
+    private void take(byte @Nullable [] answer, @Nullable Throwable error, String address) {
         if (answer == null) {
-            Throwable cause = trouble == null ? new IllegalStateException("no answer") : trouble;
-            Failure failure = Wire.failure(cause, RawNode.NONE);
+            Throwable cause = error == null ? new IllegalStateException("no answer") : error;
+            Failure failure = Calls.failure(cause, RawNode.NONE);
             goOn(answered && failure.certainty() != Failure.Certainty.NOT_DONE ? last : failure, address);
             return;
         }
         Failure failure;
         try {
-            Wire.Answer<T> read = Wire.read(answer, task);
+            TaskCodec.Response<T> read = TaskCodec.read(answer, task);
             failure = read.failure();
             if (failure == null) {
                 future.complete(read.result());

@@ -11,13 +11,10 @@ import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.SortedMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,55 +24,6 @@ import org.slf4j.LoggerFactory;
  * it. All but {@link #membership} belongs to the applier.
  */
 final class Replica<C, R extends @Nullable Object> implements dev.coracle.node.StateMachine {
-    /**
-     * The members as of an index.
-     *
-     * @param index where this was reached
-     * @param table what is known of them
-     * @param configuration what they decide
-     */
-    record Membership(long index, MemberTable table, ConfState configuration) {
-        static final Membership NONE = new Membership(0, MemberTable.EMPTY, ConfState.EMPTY);
-
-        /** The members ascending by id. */
-        List<Member> members(long leader) {
-            List<Member> members = new ArrayList<>();
-            table.members().forEach((id, known) -> members.add(new Member(id, known.address(), role(id, leader))));
-            return List.copyOf(members);
-        }
-
-        /** The members for people: {@code 1, 2; learners: 3}, and those that are about to go. */
-        String text() {
-            StringBuilder text = new StringBuilder(ids(configuration.voters()));
-            if (!configuration.learners().isEmpty()) {
-                text.append("; learners: ").append(ids(configuration.learners()));
-            }
-            List<Long> leaving = configuration.votersOutgoing().stream()
-                    .filter(id -> !configuration.voters().contains(id))
-                    .toList();
-            if (!leaving.isEmpty()) {
-                text.append("; no voters soon: ").append(ids(leaving));
-            }
-            return text.toString();
-        }
-
-        private static String ids(List<Long> ids) {
-            return ids.stream()
-                    .sorted(Long::compareUnsigned)
-                    .map(Long::toUnsignedString)
-                    .collect(Collectors.joining(", "));
-        }
-
-        private Member.Role role(long id, long leader) {
-            if (id == leader) {
-                return Member.Role.LEADER;
-            }
-            // Who leaves the voters in a joint configuration votes until it is left.
-            boolean votes = configuration.voters().contains(id)
-                    || configuration.votersOutgoing().contains(id);
-            return votes ? Member.Role.VOTER : Member.Role.LEARNER;
-        }
-    }
 
     /** A stream that whoever writes the state may close, as a wrapper around it would, without ending the snapshot. */
     private static final class Unclosed extends FilterOutputStream {
@@ -94,7 +42,7 @@ final class Replica<C, R extends @Nullable Object> implements dev.coracle.node.S
         }
     }
 
-    private static final Logger LOG = LoggerFactory.getLogger(Raft.class);
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
     private final StateMachine<C, R> machine;
     private final Codec<C> commands;
@@ -103,14 +51,13 @@ final class Replica<C, R extends @Nullable Object> implements dev.coracle.node.S
     private final HashChain hash = new HashChain();
     private final @Nullable EntryFormatter<C> formatter;
     private final @Nullable Supplier<String> stateText;
-    private final Consumer<Membership> onMembership;
+    private final LogFormat format;
     private final boolean olderMembers;
     private volatile Membership membership = Membership.NONE;
-    private volatile DialectRules rules = NativeRules.INSTANCE;
+    private Consumer<Membership> onMembership = members -> {};
 
     /**
      * @param stateText prints the machine's state, or null if nothing of it may be printed
-     * @param onMembership hears of new members, addresses and incarnations, on the applier's thread
      * @param olderMembers whether snapshots are for members of versions before client sessions, as long as they can be
      */
     Replica(
@@ -119,14 +66,14 @@ final class Replica<C, R extends @Nullable Object> implements dev.coracle.node.S
             Codec<R> results,
             @Nullable EntryFormatter<C> formatter,
             @Nullable Supplier<String> stateText,
-            Consumer<Membership> onMembership,
+            LogFormat format,
             boolean olderMembers) {
         this.machine = machine;
         this.commands = commands;
         this.encodeResult = results::encode;
         this.formatter = formatter;
         this.stateText = stateText;
-        this.onMembership = onMembership;
+        this.format = format;
         this.olderMembers = olderMembers;
     }
 
@@ -140,15 +87,19 @@ final class Replica<C, R extends @Nullable Object> implements dev.coracle.node.S
         return olderMembers;
     }
 
-    /** Begins in a cluster of a dialect, with the members before the first entry. Called before the first one is applied. */
-    void begin(DialectRules newRules, Membership first) {
-        rules = newRules;
+    /**
+     * Sets the membership before the first entry. Called before the applier runs.
+     *
+     * @param listener is told of new members, addresses and incarnations, on the applier thread
+     */
+    void begin(Membership first, Consumer<Membership> listener) {
+        onMembership = listener;
         membership = first;
     }
 
     /** The cluster's dialect. Any thread may call. */
-    DialectRules rules() {
-        return rules;
+    LogFormat format() {
+        return format;
     }
 
     /** The members as of the last entry applied. Any thread may call. */
@@ -163,8 +114,8 @@ final class Replica<C, R extends @Nullable Object> implements dev.coracle.node.S
 
     @Override
     public @Nullable Object apply(long index, long term, byte[] data, byte @Nullable [] context) {
-        Object result = apply(new EntryInfo(index, rules.timeMillis(context)), term, data);
-        rules.applied(context, result);
+        Object result = apply(format.entryInfo(index, context), term, data);
+        format.applied(context, result);
         return result;
     }
 
@@ -177,7 +128,7 @@ final class Replica<C, R extends @Nullable Object> implements dev.coracle.node.S
         }
         Envelope envelope;
         try {
-            envelope = rules.decode(data);
+            envelope = format.decode(data);
         } catch (MalformedException e) {
             throw Check.fail("entry %d cannot be read: %s", index, e.getMessage());
         }
@@ -185,7 +136,7 @@ final class Replica<C, R extends @Nullable Object> implements dev.coracle.node.S
             try {
                 return apply(entry, command.payload());
             } catch (CommandRefusedException e) {
-                return new Failure(Failure.Kind.COMMAND_REFUSED, RawNode.NONE, e.text());
+                return new Failure(Failure.Kind.COMMAND_REFUSED, RawNode.NONE, e.getMessage());
             }
         }
         if (envelope instanceof Envelope.InSession command) {
@@ -225,7 +176,7 @@ final class Replica<C, R extends @Nullable Object> implements dev.coracle.node.S
             result = apply(entry, command.payload());
         } catch (CommandRefusedException e) {
             sessions.refused(command, index);
-            return new Sessions.Outcome.Refused(Failure.Kind.COMMAND_REFUSED, e.text());
+            return new Sessions.Outcome.Refused(Failure.Kind.COMMAND_REFUSED, e.getMessage());
         }
         remember(command, index, result);
         return new Sessions.Outcome.Applied(result);
@@ -270,10 +221,10 @@ final class Replica<C, R extends @Nullable Object> implements dev.coracle.node.S
 
     @Override
     public void configurationChanged(long index, ConfChangeV2 change, ConfState configuration) {
-        hash.addConfiguration(index, rules.changes().encode(change));
+        hash.addConfiguration(index, format.changes().encode(change));
         SortedMap<Long, MemberTable.Known> news;
         try {
-            news = rules.news(change);
+            news = format.news(change);
         } catch (MalformedException e) {
             throw Check.fail("the configuration change of entry %d cannot be read: %s", index, e.getMessage());
         }
@@ -296,7 +247,7 @@ final class Replica<C, R extends @Nullable Object> implements dev.coracle.node.S
         return new PinnedSnapshot() {
             @Override
             public void writeTo(OutputStream out) throws IOException {
-                rules.writeHead(head, out);
+                format.writeHead(head, out);
                 state.writeTo(new Unclosed(out));
             }
 
@@ -309,7 +260,7 @@ final class Replica<C, R extends @Nullable Object> implements dev.coracle.node.S
 
     @Override
     public void restore(SnapshotMetadata metadata, InputStream data) throws IOException {
-        SnapshotHead head = rules.readHead(data, metadata.confState(), membership.table());
+        SnapshotHead head = format.readHead(data, metadata.confState(), membership.table());
         Check.that(
                 head.table().isOf(metadata.confState()),
                 "the snapshot at %d lists other members than its configuration has",

@@ -12,7 +12,7 @@ abstract class Route {
     private final ConcurrentSkipListMap<Long, Attempt<?>> parked = new ConcurrentSkipListMap<>();
 
     private final AtomicLong attempts = new AtomicLong();
-    private final Overruns overruns = new Overruns(this);
+    private final OverrunWatchdog overruns = new OverrunWatchdog(this);
 
     abstract long nanoTime();
 
@@ -38,7 +38,7 @@ abstract class Route {
      */
     abstract <T extends @Nullable Object> void send(Attempt<T> attempt, long leftNanos);
 
-    final Overruns overruns() {
+    final OverrunWatchdog overruns() {
         return overruns;
     }
 
@@ -71,5 +71,10 @@ abstract class Route {
     /** All that wait, the oldest first. */
     final List<Attempt<?>> parked() {
         return List.copyOf(parked.values());
+    }
+
+    /** Fails the attempts that wait for a retry, after this end of the route has stopped. */
+    final void stopParked() {
+        parked().forEach(attempt -> attempt.stop(notRunning()));
     }
 }

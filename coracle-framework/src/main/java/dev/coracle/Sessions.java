@@ -28,10 +28,10 @@ final class Sessions {
     static final int WINDOW = 256;
 
     /** The longest answer that is kept. */
-    static final int MOST_ANSWER_BYTES = 64 << 10;
+    static final int MAX_ANSWER_BYTES = 64 << 10;
 
     /** How much all answers may take, each with {@link #OVERHEAD_BYTES}. One session alone always fits. */
-    static final long MOST_BYTES = 32 << 20;
+    static final long MAX_BYTES = 32 << 20;
 
     /** What an answer, or a session, counts beside its bytes. */
     static final int OVERHEAD_BYTES = 64;
@@ -161,7 +161,7 @@ final class Sessions {
      * Otherwise such results have no influence on which commands are applied.
      */
     boolean isExpiryUncertain() {
-        return sessions.size() > 1 && bytes + unknownSizes * MOST_ANSWER_BYTES > MOST_BYTES;
+        return sessions.size() > 1 && bytes + unknownSizes * MAX_ANSWER_BYTES > MAX_BYTES;
     }
 
     /** Opens a session with the entry at {@code index}. */
@@ -199,7 +199,7 @@ final class Sessions {
             return new Outcome.Refused(
                     Failure.Kind.SESSION_EXPIRED,
                     "session " + command.session() + " is not known: it was closed, or it expired when others were"
-                            + " used and the limit of " + MOST + " sessions, or of " + MOST_BYTES
+                            + " used and the limit of " + MOST + " sessions, or of " + MAX_BYTES
                             + " bytes of their answers, was reached");
         }
         forgetBelow(session, command.lowest());
@@ -244,7 +244,7 @@ final class Sessions {
                     "the command was applied, once, at " + answer.index + "; its result "
                             + (answer.size < 0
                                     ? "could not be encoded"
-                                    : "of " + answer.size + " bytes is not kept, only up to " + MOST_ANSWER_BYTES));
+                                    : "of " + answer.size + " bytes is not kept, only up to " + MAX_ANSWER_BYTES));
         }
         return new Outcome.Remembered(answer.result);
     }
@@ -270,7 +270,7 @@ final class Sessions {
      * @param result its result, or null if that has no bytes
      */
     void applied(Envelope.InSession command, long index, byte @Nullable [] result) {
-        boolean kept = result != null && result.length <= MOST_ANSWER_BYTES;
+        boolean kept = result != null && result.length <= MAX_ANSWER_BYTES;
         note(command, index, result == null ? NO_BYTES : result.length, kept ? result : null);
     }
 
@@ -305,7 +305,7 @@ final class Sessions {
 
     private void expire() {
         Iterator<Session> eldest = sessions.values().iterator();
-        while (sessions.size() > 1 && (sessions.size() > MOST || bytes > MOST_BYTES)) {
+        while (sessions.size() > 1 && (sessions.size() > MOST || bytes > MAX_BYTES)) {
             release(eldest.next());
             eldest.remove();
         }

@@ -32,6 +32,9 @@ final class Settings<C, R extends @Nullable Object, S extends StateMachine<C, R>
     /** Joining takes several requests, an election perhaps, and a snapshot. */
     private static final int START_TIMEOUTS = 6;
 
+    /** The most bytes of a message that a node of raftify takes, less what a message has besides its entries. */
+    private static final int MAX_RAFT_RS_ENTRY_BYTES = (4 << 20) - (64 << 10);
+
     final S machine;
 
     /** What the node applies commands to: {@link #machine}, or an observer in front of it. */
@@ -185,10 +188,10 @@ final class Settings<C, R extends @Nullable Object, S extends StateMachine<C, R>
         require(!learner || mode instanceof Mode.Join, "learner", true, "must be given with " + name("join"));
         if (dialect == Dialect.RAFT_RS) {
             require(
-                    maxEntryBytes <= RaftRsRules.MOST_ENTRY_BYTES,
+                    maxEntryBytes <= MAX_RAFT_RS_ENTRY_BYTES,
                     "maxEntryBytes",
                     maxEntryBytes,
-                    "must be at most " + RaftRsRules.MOST_ENTRY_BYTES
+                    "must be at most " + MAX_RAFT_RS_ENTRY_BYTES
                             + " in a cluster of raft-rs's dialect: raftify's nodes take no longer messages");
         }
         require(

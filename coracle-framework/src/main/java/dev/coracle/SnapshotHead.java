@@ -26,11 +26,11 @@ record SnapshotHead(MemberTable table, Sessions.Pinned sessions, HashChain.@Null
     /** The newest that is known here. */
     private static final int VERSION = 2;
 
-    private static final int MOST_BYTES = 64 << 20;
+    private static final int MAX_BYTES = 64 << 20;
 
     /** The same with other members. */
     SnapshotHead with(ConfState configuration) {
-        return new SnapshotHead(table.withConfiguration(configuration, ClusterFile.byId()), sessions, hash);
+        return new SnapshotHead(table.withConfiguration(configuration, Ids.byId()), sessions, hash);
     }
 
     /** The lowest version that can say it, in which it is written. */
@@ -95,9 +95,9 @@ record SnapshotHead(MemberTable table, Sessions.Pinned sessions, HashChain.@Null
 
     private static byte[] readPiece(String what, DataInputStream data) throws IOException {
         int length = data.readInt();
-        if (length < 0 || length > MOST_BYTES) {
+        if (length < 0 || length > MAX_BYTES) {
             throw new IOException(
-                    "the snapshot's " + what + " of " + length + " bytes must have at most " + MOST_BYTES + " bytes");
+                    "the snapshot's " + what + " of " + length + " bytes must have at most " + MAX_BYTES + " bytes");
         }
         // Memory for what is there, whatever the length promises.
         byte[] bytes = data.readNBytes(length);

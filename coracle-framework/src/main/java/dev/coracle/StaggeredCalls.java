@@ -56,11 +56,11 @@ final class StaggeredCalls<T> {
         var unused = CompletableFuture.completedFuture(addresses.get(position))
                 .thenCompose(call)
                 .whenCompleteAsync(
-                        (value, trouble) -> {
-                            if (trouble == null) {
+                        (value, error) -> {
+                            if (error == null) {
                                 result.complete(value);
                             } else if (++failed == addresses.size()) {
-                                result.completeExceptionally(trouble);
+                                result.completeExceptionally(error);
                             } else {
                                 ask(position + 1);
                             }

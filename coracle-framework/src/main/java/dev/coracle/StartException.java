@@ -34,12 +34,14 @@ public final class StartException extends Exception {
 
     private final Kind kind;
 
-    StartException(Kind kind, String text, @Nullable Throwable cause) {
+    /** Creates an exception with a cause, which may be null. */
+    public StartException(Kind kind, String text, @Nullable Throwable cause) {
         super(text, cause);
         this.kind = kind;
     }
 
-    StartException(Kind kind, String text) {
+    /** Creates an exception without a cause. */
+    public StartException(Kind kind, String text) {
         this(kind, text, null);
     }
 

@@ -30,10 +30,10 @@ record StartHistory(long generation, int admitted, List<Long> ids) {
      * How many ids that perhaps nobody knows are kept at least. More of them do not supplant those that others know: a
      * member that fails at each start must not forget by which start the others remember it.
      */
-    private static final int MOST_UNKNOWN = 8;
+    private static final int MAX_UNKNOWN = 8;
 
     /** How far back a start counts as forgotten; not far, since the ids of older versions are random in both halves. */
-    private static final int MOST_FORGOTTEN = 1 << 20;
+    private static final int MAX_FORGOTTEN = 1 << 20;
 
     private static final long COUNT_UNIT = 1L << Integer.SIZE;
     private static final int SPARE_POSITION = 4_096;
@@ -85,7 +85,7 @@ record StartHistory(long generation, int admitted, List<Long> ids) {
     /** Tells whether a start may belong to a history: it is among the ids, or so old that it had to make room. */
     static boolean mayInclude(List<Long> ids, long start) {
         int age = (int) (ids.get(0) >>> Integer.SIZE) - (int) (start >>> Integer.SIZE);
-        return ids.contains(start) || (ids.size() == MOST && age > 0 && age <= MOST_FORGOTTEN);
+        return ids.contains(start) || (ids.size() == MOST && age > 0 && age <= MAX_FORGOTTEN);
     }
 
     /** This, with one more start. */
@@ -94,9 +94,9 @@ record StartHistory(long generation, int admitted, List<Long> ids) {
         more.add(start);
         int known = admitted;
         if (more.size() > MOST) {
-            boolean manyUnknown = more.size() - known > MOST_UNKNOWN;
+            boolean manyUnknown = more.size() - known > MAX_UNKNOWN;
             // The first unknown ones stay: a member may have let one in just before a crash.
-            more.remove(manyUnknown ? known + MOST_UNKNOWN / 2 : 0);
+            more.remove(manyUnknown ? known + MAX_UNKNOWN / 2 : 0);
             known -= manyUnknown ? 0 : 1;
         }
         return new StartHistory(generation + 1, known, List.copyOf(more));

@@ -10,7 +10,7 @@ import java.util.function.Supplier;
  * the member runs. So no caller can complete it, and a timeout applies to a copy.
  */
 final class StopFuture extends Promise<StopReason> {
-    StopFuture(Answers answers) {
+    StopFuture(CallbackDispatcher answers) {
         super(answers);
         // The JVM links the code that completes a future at its first use, which takes memory. A member that runs
         // out of memory must still be able to report its end.

@@ -24,9 +24,10 @@ import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A member's data directory while the member does not run: what it holds, a backup of that, and the way back when a majority
@@ -39,6 +40,8 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  */
 public final class StoppedMember implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+
     private static final long GROUP = 0;
     private static final int PAGE_BYTES = 1 << 20;
 
@@ -62,9 +65,9 @@ public final class StoppedMember implements AutoCloseable {
         this.snapshots = snapshots;
         this.log = log;
         recovered = log.recover(GROUP);
-        DialectRules rules = file.newRules(0);
+        LogFormat format = NativeFormat.INSTANCE;
         members = new StoredMembers(
-                recovered.snapshot(), rules.initialConfiguration(file), rules.changes(), Engine.LOG::warn);
+                recovered.snapshot(), format.initialConfiguration(file.firstMembers()), format.changes(), LOG::warn);
         List<EntryId> terms = recovered.terms();
         last = new EntryId(terms.get(terms.size() - 1).term(), recovered.lastIndex());
         forEachEntry(members::apply);
@@ -112,7 +115,7 @@ public final class StoppedMember implements AutoCloseable {
         LogStore log = null;
         boolean done = false;
         try {
-            ClusterFile file = Objects.requireNonNull(directory.file());
+            ClusterFile file = directory.member();
             requireSurvivor(directory, file);
             FileSnapshotStore snapshots = FileSnapshotStore.open(disk, directory.snapshots(), GROUP);
             log = openLog(disk, directory, snapshots, logStore);
@@ -231,7 +234,7 @@ public final class StoppedMember implements AutoCloseable {
         }
         if (fault != null) {
             throw new StartException(
-                    StartException.Kind.REFUSED, Member.nameOf(file.id()) + " in " + directory.path() + " " + fault);
+                    StartException.Kind.REFUSED, Ids.nameOf(file.id()) + " in " + directory.path() + " " + fault);
         }
     }
 
@@ -322,7 +325,7 @@ public final class StoppedMember implements AutoCloseable {
         long term = Math.max(Math.max(recovered.hardState().term(), last.term()) + 1, world.timeMillis());
         List<Entry> entries = new ArrayList<>();
         for (ConfChangeV2 change : changesToBeAlone()) {
-            byte[] data = file.newRules(0).changes().encode(change);
+            byte[] data = NativeFormat.INSTANCE.changes().encode(change);
             entries.add(new Entry(term, last.index() + 1 + entries.size(), EntryType.CONF_CHANGE_V2, data));
         }
         if (!log.makeRoom(GROUP, (long) CHANGE_BYTES * (entries.size() + 1))) {

@@ -5,6 +5,7 @@ import dev.coracle.node.MemoryLogStore;
 import dev.coracle.node.MemorySnapshotStore;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
+import dev.coracle.raft.SnapshotMetadata;
 import dev.coracle.wal.FileSnapshotStore;
 import dev.coracle.wal.WalLogStore;
 import dev.coracle.wal.WalOptions;
@@ -24,12 +25,12 @@ record Stores(SnapshotStore snapshots, LogOpening log) {
     /** What may be under way at once, which comes to what is kept. */
     private static final long UNDER_WAY_BYTES = 64 << 20;
 
-    private static final long MOST_BYTES = 1L << 50;
+    private static final long MAX_BYTES = 1L << 50;
 
     static Stores open(Settings<?, ?, ?> settings, World world, DataDirectory directory) throws StorageException {
         if (settings.inMemory) {
             MemorySnapshotStore snapshots = new MemorySnapshotStore();
-            long bytes = MEMORY_PARTS * (Math.min(settings.snapshotBytes, MOST_BYTES) + UNDER_WAY_BYTES);
+            long bytes = MEMORY_PARTS * (Math.min(settings.snapshotBytes, MAX_BYTES) + UNDER_WAY_BYTES);
             return new Stores(snapshots, () -> new MemoryLogStore(snapshots, bytes));
         }
         FileSnapshotStore snapshots = FileSnapshotStore.open(world.disk(), directory.snapshots(), GROUP);
@@ -45,5 +46,9 @@ record Stores(SnapshotStore snapshots, LogOpening log) {
             snapshots.deleteTemporaries();
             return log;
         });
+    }
+
+    SnapshotStore.Source openSnapshot(SnapshotMetadata snapshot) throws StorageException {
+        return snapshots.open(GROUP, snapshot.id());
     }
 }

@@ -21,7 +21,7 @@ record Ticket(long clusterId, long id, long leader, SortedMap<Long, String> peer
         long clusterId = in.int64("clusterId");
         long id = in.int64("id");
         long leader = in.int64("leader");
-        SortedMap<Long, String> peers = ClusterFile.byId();
+        SortedMap<Long, String> peers = Ids.byId();
         for (int i = in.count("peers", 12); i > 0; i--) {
             peers.put(in.int64("peer"), in.text("address"));
         }

@@ -14,6 +14,8 @@ import java.security.GeneralSecurityException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * TLS with certificates in PEM files, for both sides of every connection: each must have a certificate that one of the
@@ -25,6 +27,8 @@ import java.util.concurrent.TimeUnit;
  * }</pre>
  */
 public final class TlsFiles {
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+
     private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /** Has the one worker of the process that looks for changes, once there are files. */
@@ -72,7 +76,7 @@ public final class TlsFiles {
     public ServerCredentials server() {
         return TlsServerCredentials.newBuilder()
                 .keyManager(keys)
-                .trustManager(new NotingTrustManager(trusted))
+                .trustManager(new LoggingTrustManager(trusted))
                 .clientAuth(TlsServerCredentials.ClientAuth.REQUIRE)
                 .build();
     }
@@ -81,7 +85,7 @@ public final class TlsFiles {
     public ChannelCredentials channel() {
         return TlsChannelCredentials.newBuilder()
                 .keyManager(keys)
-                .trustManager(new NotingTrustManager(trusted))
+                .trustManager(new LoggingTrustManager(trusted))
                 .build();
     }
 
@@ -143,10 +147,10 @@ public final class TlsFiles {
                 if (!now.equals(times)) {
                     files.load(usedKeys, usedTrusted);
                     times = now;
-                    Engine.LOG.info("{} and the files beside it were read again", files.certificate);
+                    LOG.info("{} and the files beside it were read again", files.certificate);
                 }
             } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
-                Engine.LOG.warn("the certificates before stay in force: {}", e.getMessage());
+                LOG.warn("the certificates before stay in force: {}", e.getMessage());
             }
             return true;
         }

@@ -15,9 +15,9 @@ final class ValueReader {
 
     /** Begins a record inside those that were begun. */
     void enter() {
-        if (++depth > ValueWriter.MOST_DEPTH) {
+        if (++depth > ValueWriter.MAX_DEPTH) {
             throw new IllegalArgumentException(
-                    "more than " + ValueWriter.MOST_DEPTH + " records stand in each other: the bytes are damaged");
+                    "more than " + ValueWriter.MAX_DEPTH + " records stand in each other: the bytes are damaged");
         }
     }
 

@@ -8,10 +8,10 @@ import java.util.Arrays;
  */
 final class ValueWriter {
     /** How many records may stand in each other; trees of them would exhaust the stack. */
-    static final int MOST_DEPTH = 100;
+    static final int MAX_DEPTH = 100;
 
     /** The longest array of every JVM. */
-    private static final int MOST_BYTES = Integer.MAX_VALUE - 8;
+    private static final int MAX_BYTES = Integer.MAX_VALUE - 8;
 
     private byte[] bytes = new byte[64];
     private int length;
@@ -19,9 +19,9 @@ final class ValueWriter {
 
     /** Begins a record inside those that were begun. */
     void enter() {
-        if (++depth > MOST_DEPTH) {
+        if (++depth > MAX_DEPTH) {
             throw new IllegalArgumentException(
-                    "more than " + MOST_DEPTH + " records stand in each other; a List holds a long chain");
+                    "more than " + MAX_DEPTH + " records stand in each other; a List holds a long chain");
         }
     }
 
@@ -124,10 +124,10 @@ final class ValueWriter {
 
     private void reserve(int more) {
         if (more > bytes.length - length) {
-            if (more > MOST_BYTES - length) {
-                throw new IllegalArgumentException("the value takes more than " + MOST_BYTES + " bytes");
+            if (more > MAX_BYTES - length) {
+                throw new IllegalArgumentException("the value takes more than " + MAX_BYTES + " bytes");
             }
-            bytes = Arrays.copyOf(bytes, (int) Math.max(length + more, Math.min(2L * length, MOST_BYTES)));
+            bytes = Arrays.copyOf(bytes, (int) Math.max(length + more, Math.min(2L * length, MAX_BYTES)));
         }
     }
 }

@@ -1,7 +1,6 @@
 package dev.coracle;
 
 import dev.coracle.codec.Dialect;
-import dev.coracle.node.AgentRunner;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Disk;
 import dev.coracle.node.FileDisk;
@@ -11,31 +10,17 @@ import dev.coracle.node.SnapshotStore;
 import dev.coracle.raft.RandomSource;
 import dev.coracle.transport.grpc.Admission;
 import dev.coracle.transport.grpc.CallHandler;
-import dev.coracle.transport.grpc.GrpcClient;
-import dev.coracle.transport.grpc.GrpcTransport;
-import dev.coracle.transport.grpc.GrpcTransportConfig;
-import dev.coracle.transport.grpc.RaftServiceClient;
 import dev.coracle.transport.grpc.RaftServiceHandler;
 import dev.coracle.transport.grpc.TransportListener;
 import io.grpc.ChannelCredentials;
-import io.grpc.InsecureChannelCredentials;
 import io.grpc.ServerCredentials;
 import java.io.IOException;
 import java.security.SecureRandom;
-import java.time.Duration;
-import java.util.List;
-import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Everything around a member that is not its own: time, disk, network, randomness and threads. {@link #real} has the
@@ -155,192 +140,5 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
     /** The calendar's time in milliseconds since 1970. Consensus does not depend on it. */
     public long timeMillis() {
         return clock.timeMillis();
-    }
-
-    private static final class RealClock implements Clock {
-        @Override
-        public long nanoTime() {
-            return System.nanoTime();
-        }
-
-        @Override
-        public long timeMillis() {
-            return System.currentTimeMillis();
-        }
-    }
-
-    private static final class RealThreads implements Threads {
-        private static final Logger LOG = LoggerFactory.getLogger(Raft.class);
-
-        /** Shared by all members and clients of the process, since callbacks may still run after these are closed. */
-        private static final Executor DEPENDENTS = new CallbackPool(
-                Math.max(2, Runtime.getRuntime().availableProcessors() - 1),
-                new RealThreads().worker("coracle-callback-watcher"));
-
-        @Override
-        public AutoCloseable run(RaftNode node, NodeConfig config, Clock clock, Consumer<Throwable> onError) {
-            return AgentRunner.startAll(node, config, clock, onError);
-        }
-
-        @Override
-        public Worker worker(String name) {
-            return worker(name, thrown -> LOG.error("a task of {} failed", name, thrown));
-        }
-
-        @Override
-        public Worker worker(String name, Consumer<Throwable> onError) {
-            return new RealWorker(name, onError);
-        }
-
-        @Override
-        public void runToEnd(String name, Runnable task) {
-            // Not a daemon: the process must not end before the log is closed.
-            Thread thread = new Thread(task, name);
-            thread.setDaemon(false);
-            thread.start();
-        }
-
-        @Override
-        public Executor dependents() {
-            return DEPENDENTS;
-        }
-
-        @Override
-        public void await(CompletableFuture<?> future) throws InterruptedException {
-            try {
-                future.get();
-            } catch (ExecutionException | CancellationException e) {
-                // How it is done is the caller's to see.
-            }
-        }
-    }
-
-    private static final class RealWorker implements Worker {
-        private final ScheduledThreadPoolExecutor executor;
-        private final Consumer<Throwable> onError;
-
-        RealWorker(String name, Consumer<Throwable> onError) {
-            this.onError = onError;
-            executor = new ScheduledThreadPoolExecutor(1, task -> {
-                Thread thread = new Thread(task, name);
-                thread.setDaemon(true);
-                return thread;
-            });
-            executor.setRemoveOnCancelPolicy(true);
-            executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
-        }
-
-        @Override
-        public void execute(Runnable task) {
-            schedule(task, 0);
-        }
-
-        @Override
-        public void schedule(Runnable task, long delayNanos) {
-            try {
-                var unused = executor.schedule(() -> run(task), delayNanos, TimeUnit.NANOSECONDS);
-            } catch (RejectedExecutionException e) {
-                // It has ended.
-            }
-        }
-
-        private void run(Runnable task) {
-            try {
-                task.run();
-            } catch (Throwable thrown) {
-                onError.accept(thrown);
-            }
-        }
-
-        @Override
-        public void close() {
-            executor.shutdown();
-        }
-    }
-
-    private static final class GrpcNetworks implements Networks {
-        @Override
-        public Network bind(Binding binding) throws IOException {
-            GrpcTransportConfig.Builder config = GrpcTransportConfig.builder()
-                    .id(binding.id)
-                    .clusterId(binding.clusterId)
-                    .incarnation(binding.incarnation)
-                    .dialect(binding.dialect)
-                    .listenAddress(binding.listenAddress)
-                    .snapshots(binding.snapshots)
-                    .maxIncomingSnapshots(binding.maxSnapshotTransfers)
-                    .maxOutgoingSnapshots(binding.maxSnapshotTransfers)
-                    .snapshotBytesPerSecond(binding.snapshotBytesPerSecond)
-                    .random(binding.random)
-                    .admission(binding.admission)
-                    .listener(binding.listener)
-                    .callHandler(binding.callHandler)
-                    .raftServiceHandler(binding.raftServiceHandler);
-            if (binding.serverCredentials != null && binding.channelCredentials != null) {
-                config.serverCredentials(binding.serverCredentials).channelCredentials(binding.channelCredentials);
-            }
-            return new GrpcNetwork(GrpcTransport.bind(config.build()));
-        }
-
-        @Override
-        public Caller caller(@Nullable ChannelCredentials credentials) {
-            return new GrpcCaller(
-                    GrpcClient.open(0, credentials == null ? InsecureChannelCredentials.create() : credentials));
-        }
-    }
-
-    private record GrpcNetwork(GrpcTransport transport) implements Network {
-        @Override
-        public String boundAddress() {
-            return transport.boundAddress();
-        }
-
-        @Override
-        public void advertise(String address) {
-            transport.advertise(address);
-        }
-
-        @Override
-        public void tellStarts(List<Long> starts) {
-            transport.tellStarts(starts);
-        }
-
-        @Override
-        public CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout) {
-            return transport.call(address, kind, request, timeout);
-        }
-
-        @Override
-        public RaftServiceClient raftService(String address) {
-            return transport.client().raftService(address);
-        }
-
-        @Override
-        public void close() {
-            transport.close();
-        }
-    }
-
-    private record GrpcCaller(GrpcClient client) implements Caller {
-        @Override
-        public CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout) {
-            return client.call(address, kind, request, timeout);
-        }
-
-        @Override
-        public CompletableFuture<byte[]> call(
-                long clusterId, String address, int kind, byte[] request, Duration timeout) {
-            return client.call(clusterId, address, kind, request, timeout);
-        }
-
-        @Override
-        public RaftServiceClient raftService(String address) {
-            return client.raftService(address);
-        }
-
-        @Override
-        public void close() {
-            client.close();
-        }
     }
 }

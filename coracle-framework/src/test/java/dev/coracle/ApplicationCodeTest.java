@@ -165,7 +165,7 @@ class ApplicationCodeTest {
 
     @Test
     void errorsOfFormattersListenersAndObserversFailNothing() throws Exception {
-        Logger logger = (Logger) LoggerFactory.getLogger(Raft.class);
+        Logger logger = (Logger) LoggerFactory.getLogger(Logging.NAME);
         Level level = logger.getLevel();
         logger.setLevel(Level.DEBUG);
         opened.add(() -> logger.setLevel(level));
@@ -193,7 +193,7 @@ class ApplicationCodeTest {
 
     @Test
     void aResultCodecThatFailsOnOneMemberChangesItsHashOnlyWhereSessionsCouldExpire() {
-        byte[] large = new byte[Sessions.MOST_ANSWER_BYTES];
+        byte[] large = new byte[Sessions.MAX_ANSWER_BYTES];
         List<Replica<String, String>> replicas = new ArrayList<>();
         for (String failing : List.of("none", "1", "1")) {
             Codec<String> results = Codec.of(
@@ -202,9 +202,9 @@ class ApplicationCodeTest {
                         return large;
                     },
                     bytes -> "");
-            replicas.add(new Replica<>(new Echo(), Codec.utf8(), results, null, null, members -> {}, false));
+            replicas.add(new Replica<>(new Echo(), Codec.utf8(), results, null, null, NativeFormat.INSTANCE, false));
         }
-        long fitting = Sessions.MOST_BYTES / (large.length + 2 * Sessions.OVERHEAD_BYTES);
+        long fitting = Sessions.MAX_BYTES / (large.length + 2 * Sessions.OVERHEAD_BYTES);
         for (long i = 1; i <= fitting + 2; i++) {
             for (Replica<String, String> replica : replicas) {
                 SessionId id = (SessionId) replica.apply(2 * i - 1, 1, new Envelope.OpenSession(1).encode());
@@ -297,7 +297,7 @@ class ApplicationCodeTest {
         List<Member> members = Cluster.listed(3);
         var raft =
                 member(builder -> builder.raftAddress(members.get(0).address()).members(members));
-        raft.engine().worker().execute(gate::acquireUninterruptibly);
+        Engines.worker(raft).execute(gate::acquireUninterruptibly);
         assertThat(failure(raft.propose("x", SHORT)).kind()).isEqualTo(RaftException.Kind.NO_LEADER);
         CompletableFuture<Member> leader = raft.awaitLeader();
         raft.close();
@@ -307,7 +307,7 @@ class ApplicationCodeTest {
     @Test
     void aFailedTaskOfTheWorkerStopsTheMember() throws Exception {
         var raft = member(builder -> {});
-        raft.engine().worker().execute(() -> {
+        Engines.worker(raft).execute(() -> {
             throw new IllegalStateException("broken");
         });
         assertThat(raft.stopped().get().cause()).hasMessage("broken");

@@ -16,20 +16,19 @@ import org.junit.jupiter.api.Test;
 /** The certainty with which a session's command ends, for scripted answers in simulated time. */
 class AttemptTest {
     private static final SessionId SESSION = new SessionId(1, 1);
-    private static final byte[] RESULT = Wire.result(new Tasks.Propose<>(new byte[1], Codec.int64()), 7L);
+    private static final byte[] RESULT = TaskCodec.result(new ProposeTask<>(new byte[1], Codec.int64()), 7L);
 
     private final Script script = new Script();
-    private final Requests<String, Long> requests = new Requests<>(
-            new Requests.Terms<>(
+    private final CommandSender<String, Long> requests = new CommandSender<>(
+            new CommandSender.Options<>(
                     Codec.utf8(),
                     Codec.int64(),
                     AttemptTest::check,
+                    NativeFormat.INSTANCE,
                     () -> 1L,
                     100,
-                    1_000,
-                    Duration.ofSeconds(1),
                     name -> name),
-            script);
+            new PendingRequests(script, 1_000, Duration.ofSeconds(1)));
 
     private static void check(String command) {
         if (command.equals("expired")) {
@@ -38,7 +37,7 @@ class AttemptTest {
     }
 
     /** Answers each try from a list, whose last answer is repeated. */
-    private static final class Script extends Route implements Requests.Side {
+    private static final class Script extends Route implements RequestOrigin {
         private final Queue<byte[]> answers = new ArrayDeque<>();
         private long nowNanos;
 
@@ -92,12 +91,7 @@ class AttemptTest {
 
         @Override
         public <T> Promise<T> newPromise() {
-            return new Answers(World.real().threads(), null).newPromise();
-        }
-
-        @Override
-        public byte[] wrap(byte[] command) {
-            return command;
+            return new CallbackDispatcher(World.real().threads(), null).newPromise();
         }
 
         @Override
@@ -121,19 +115,20 @@ class AttemptTest {
     }
 
     private ClientSession<String, Long> opened() {
-        return new ClientSession<>(requests, SESSION, 1, false);
+        return Internals.session(requests, SessionWindow.opened(SESSION));
     }
 
     @Test
     void noFailureOfALaterTryRemovesTheDoubt() {
         for (Failure.Kind kind : Failure.Kind.values()) {
-            script.answer(Wire.failure(failure(kind)));
+            script.answer(TaskCodec.failure(failure(kind)));
             assertThat(certainty(opened().propose("x")).name())
                     .isEqualTo(kind.certainty().name());
-            assertThat(certainty(requests.session(SESSION, 1).propose("x")))
+            assertThat(certainty(Internals.session(requests, SessionWindow.resumed(SESSION, 1))
+                            .propose("x")))
                     .as("resumed, %s", kind)
                     .isEqualTo(UNKNOWN);
-            script.answer(Wire.failure(failure(Failure.Kind.TIMED_OUT)), Wire.failure(failure(kind)));
+            script.answer(TaskCodec.failure(failure(Failure.Kind.TIMED_OUT)), TaskCodec.failure(failure(kind)));
             assertThat(certainty(opened().propose("x"))).as("%s", kind).isEqualTo(UNKNOWN);
         }
     }
@@ -141,27 +136,30 @@ class AttemptTest {
     @Test
     void aRefusalByTheLogRemovesTheDoubt() {
         script.answer(
-                Wire.failure(failure(Failure.Kind.TIMED_OUT)),
-                Wire.refusalByLog(failure(Failure.Kind.COMMAND_REFUSED)));
-        assertThat(certainty(requests.session(SESSION, 1).propose("x"))).isEqualTo(NOT_DONE);
+                TaskCodec.failure(failure(Failure.Kind.TIMED_OUT)),
+                TaskCodec.refusalByLog(failure(Failure.Kind.COMMAND_REFUSED)));
+        assertThat(certainty(Internals.session(requests, SessionWindow.resumed(SESSION, 1))
+                        .propose("x")))
+                .isEqualTo(NOT_DONE);
     }
 
     @Test
     void aQueryLeavesNoDoubt() {
         script.answer(
-                Wire.failure(failure(Failure.Kind.TIMED_OUT)), Wire.failure(failure(Failure.Kind.COMMAND_REFUSED)));
+                TaskCodec.failure(failure(Failure.Kind.TIMED_OUT)),
+                TaskCodec.failure(failure(Failure.Kind.COMMAND_REFUSED)));
         assertThat(certainty(requests.query("x", requests.timeout()))).isEqualTo(NOT_DONE);
     }
 
     @Test
     void aCommandWithoutASessionIsNotRepeatedAfterAnUnknownOutcome() {
-        script.answer(Wire.failure(failure(Failure.Kind.TIMED_OUT)), RESULT);
+        script.answer(TaskCodec.failure(failure(Failure.Kind.TIMED_OUT)), RESULT);
         assertThat(certainty(requests.propose("x", requests.timeout()))).isEqualTo(UNKNOWN);
     }
 
     @Test
     void aResumedSessionDoubtsItsOwnCheckForOneWindow() {
-        ClientSession<String, Long> session = requests.session(SESSION, 5);
+        ClientSession<String, Long> session = Internals.session(requests, SessionWindow.resumed(SESSION, 5));
         script.answer(RESULT);
         for (int i = 0; i < Sessions.WINDOW; i++) {
             assertThat(certainty(session.propose("expired"))).isEqualTo(UNKNOWN);

@@ -3,6 +3,7 @@ package dev.coracle;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.node.StorageException;
+import dev.coracle.wal.FileSnapshotStore;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -17,21 +18,23 @@ class BackupSourceTest {
         try (Cluster cluster = new Cluster(root)) {
             Raft<String, Long, Journal> raft = cluster.start("a");
             long index = raft.proposeWithIndex("one").join().index();
-            Engine<?, ?, ?> engine = raft.engine();
+            Engine<?, ?, ?> engine = Internals.engine(raft);
             AtomicBoolean purged = new AtomicBoolean(true);
             BackupSource.Opener opener = snapshot -> {
                 if (purged.getAndSet(false)) {
                     throw new StorageException("no such snapshot");
                 }
-                return engine.openSnapshot(snapshot);
+                return FileSnapshotStore.forReading(
+                                World.real().disk(), Engines.directory(raft).snapshots(), 0)
+                        .open(0, snapshot.id());
             };
             World.Worker worker = World.real().threads().worker("test");
-            try (BackupSource source =
-                    new BackupSource(engine.snapshotRequests(), opener, engine::file, engine.clock(), worker)) {
+            try (BackupSource source = new BackupSource(
+                    engine.snapshots(), opener, engine::file, World.real().clock(), worker)) {
                 CompletableFuture<BackupSource.Opened> opened = new CompletableFuture<>();
                 source.open(
-                        engine.requestDeadlineNanos(),
-                        LeaderTask.onDone(new Engine.Ignored<>(), opened::complete),
+                        engine.requests().deadline(Cluster.PATIENCE),
+                        Replies.onDone(Replies.ignored(), opened::complete),
                         opened::completeExceptionally);
                 opened.get().source().close();
                 assertThat(opened.get().head().lastIndex()).isGreaterThanOrEqualTo(index);

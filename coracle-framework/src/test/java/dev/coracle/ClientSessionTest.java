@@ -230,7 +230,7 @@ class ClientSessionTest {
         CompletableFuture<Long> proposal = session.propose("one", Duration.ofSeconds(3));
         Cluster.until("it is applied", () -> lines(leader).contains("one"));
         // Without a word, or its successor would find a majority for as long as it takes to close.
-        leader.engine().stop(new StopReason(StopReason.Kind.FAILED, "it was killed by a test", null));
+        Engines.lifecycle(leader).stop(new StopReason(StopReason.Kind.FAILED, "it was killed by a test", null));
         // The last tries find no leader, which says nothing of the first one.
         assertThat(failure(proposal::join).certainty()).isEqualTo(RaftException.Certainty.UNKNOWN);
     }

@@ -191,18 +191,18 @@ class DivergenceTest {
                 rafts.set(2, cluster.startListed(members.get(2), members));
             }
         }
-        long last = rafts.get(0).engine().replica().hash().index();
+        long last = Internals.engine(rafts.get(0)).replica().hash().index();
         for (Raft<String, Long, Journal> raft : rafts) {
-            HashChain chain = raft.engine().replica().hash();
+            HashChain chain = Internals.engine(raft).replica().hash();
             Cluster.until(
                     "it has caught up",
                     () -> chain.index() >= last || raft.stopped().isDone());
         }
-        int hash = rafts.get(0).engine().replica().hash().at(last).hash();
+        int hash = Internals.engine(rafts.get(0)).replica().hash().at(last).hash();
         for (Raft<String, Long, Journal> raft : rafts) {
             assertThat(raft.stopped()).isNotDone();
-            assertThat(raft.engine().replica().hash().at(last).hash()).isEqualTo(hash);
-            assertThat(raft.engine().replica().hash().origin()).isZero();
+            assertThat(Internals.engine(raft).replica().hash().at(last).hash()).isEqualTo(hash);
+            assertThat(Internals.engine(raft).replica().hash().origin()).isZero();
         }
     }
 }

@@ -23,12 +23,12 @@ class EncodingsTest {
     private static final long HIGH = 0x8000_0000_0000_0001L;
 
     private static MemberTable table() {
-        SortedMap<Long, MemberTable.Known> news = ClusterFile.byId();
+        SortedMap<Long, MemberTable.Known> news = Ids.byId();
         news.put(1L, new MemberTable.Known("127.0.0.1:60061", 7));
         news.put(HIGH, new MemberTable.Known("[::1]:60062", 0));
         ConfState all = new ConfState(List.of(1L, 2L), List.of(HIGH), List.of(), List.of(), false);
         ConfState fewer = new ConfState(List.of(1L), List.of(HIGH), List.of(), List.of(), false);
-        return MemberTable.EMPTY.withConfiguration(all, news).withConfiguration(fewer, ClusterFile.byId());
+        return MemberTable.EMPTY.withConfiguration(all, news).withConfiguration(fewer, Ids.byId());
     }
 
     @Test

@@ -23,7 +23,7 @@ class HashCheckTest {
         Node(long id) {
             this.id = id;
             check = new HashCheck(
-                    chain, () -> id, () -> new Replica.Membership(chain.index(), MemberTable.EMPTY, configuration));
+                    chain, () -> id, () -> new Membership(chain.index(), MemberTable.EMPTY, configuration));
         }
 
         void apply(long from, long to) {

@@ -105,8 +105,9 @@ class IdentityTest {
         until(
                 "all are recorded",
                 () -> rafts.stream()
-                        .allMatch(raft -> raft.engine().replica().membership().table().members().values().stream()
-                                .allMatch(known -> known.incarnation() != 0)));
+                        .allMatch(raft ->
+                                Internals.engine(raft).replica().membership().table().members().values().stream()
+                                        .allMatch(known -> known.incarnation() != 0)));
     }
 
     @Test

@@ -108,7 +108,7 @@ class InitialStatesTest {
 
     @Test
     void aLargeMachineStartsAgainIfItIsUnchangedOrGetsASnapshot() throws Exception {
-        Padded machine = new Padded(InitialState.MOST_BYTES);
+        Padded machine = new Padded(InitialState.MAX_BYTES);
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             assertThatThrownBy(builder(machine).raftAddress("127.0.0.1:" + taken.getLocalPort())::start)
                     .isInstanceOf(StartException.class);

@@ -326,7 +326,7 @@ class MembershipTest {
         Path path = cluster.directory(name);
         World world = World.real();
         try (DataDirectory opened = DataDirectory.open(world.disk(), path)) {
-            opened.change(file -> file.withPeers(ClusterFile.byId()));
+            opened.change(file -> file.withPeers(Ids.byId()));
         }
     }
 
@@ -443,7 +443,7 @@ class MembershipTest {
                             return hold ? gate.thenCombine(answer, (open, bytes) -> bytes) : answer;
                         })));
         RaftBuilder<String, Long, Journal> builder = cluster.builder("b").join(first.raftAddress());
-        CompletableFuture<Join> asked = new CompletableFuture<>();
+        CompletableFuture<JoinTask> asked = new CompletableFuture<>();
         // Its own requests to join get lost; the test makes them instead, two of them.
         World mute = onNetwork(
                 real,
@@ -453,8 +453,8 @@ class MembershipTest {
                     }
                     try {
                         ByteReader in = new ByteReader(request);
-                        Wire.Head.read(in);
-                        asked.complete(Join.read(in));
+                        TaskCodec.Head.read(in);
+                        asked.complete(JoinTask.read(in));
                     } catch (ByteReader.MalformedException e) {
                         asked.completeExceptionally(e);
                     }
@@ -481,10 +481,10 @@ class MembershipTest {
         }
     }
 
-    private static Outcome join(Raft<String, Long, Journal> leader, Join join) {
+    private static Outcome join(Raft<String, Long, Journal> leader, JoinTask join) {
         Outcome outcome = new Outcome();
         long deadlineNanos = System.nanoTime() + Cluster.PATIENCE.toNanos();
-        new Attempt<>(leader.engine().route(), join, deadlineNanos, outcome).begin();
+        new Attempt<>(Internals.engine(leader).requests().route(), join, deadlineNanos, outcome).begin();
         return outcome;
     }
 
@@ -635,9 +635,9 @@ class MembershipTest {
         Raft<String, Long, Journal> stranger = cluster.start("s", builder -> builder.clusterName("other"));
         World world = World.real();
         try (World.Worker worker = world.threads().worker("test");
-                GrpcClient client =
-                        GrpcClient.open(first.engine().file().clusterId(), InsecureChannelCredentials.create())) {
-            LeaderTask<Ticket> task = new MemberTasks.Reserve("default", "127.0.0.1:9", 7);
+                GrpcClient client = GrpcClient.open(
+                        Internals.engine(first).file().clusterId(), InsecureChannelCredentials.create())) {
+            LeaderTask<Ticket> task = new ReserveIdTask("default", "127.0.0.1:9", 7);
             long deadlineNanos = System.nanoTime() + Cluster.PATIENCE.toNanos();
             List<String> both = List.of(stranger.raftAddress(), first.raftAddress());
             assertThat(RelayedRequest.begin(caller(client), worker, world.clock(), both, task, deadlineNanos)

@@ -30,14 +30,14 @@ import org.junit.jupiter.api.io.TempDir;
 class MutatedEncodingsTest {
     private static final long SEED = 20_261_127;
     private static final int ROUNDS = 20_000;
-    private static final long MOST_BYTES = 256 << 10;
+    private static final long MAX_BYTES = 256 << 10;
 
     private interface Decoder {
         Object decode(byte[] bytes) throws MalformedException, IOException, StorageException;
     }
 
     private static void mutate(Mutations mutations, byte[] sound, int rounds, Decoder decoder) {
-        mutations.read(sound, rounds, MOST_BYTES, bytes -> {
+        mutations.read(sound, rounds, MAX_BYTES, bytes -> {
             try {
                 return decoder.decode(bytes) != null;
             } catch (MalformedException | IOException | StorageException e) {
@@ -47,14 +47,14 @@ class MutatedEncodingsTest {
     }
 
     private static SortedMap<Long, String> peers() {
-        SortedMap<Long, String> peers = ClusterFile.byId();
+        SortedMap<Long, String> peers = Ids.byId();
         peers.put(1L, "127.0.0.1:60061");
         peers.put(2L, "[::1]:60062");
         return peers;
     }
 
     private static MemberTable table() {
-        SortedMap<Long, MemberTable.Known> news = ClusterFile.byId();
+        SortedMap<Long, MemberTable.Known> news = Ids.byId();
         news.put(1L, new MemberTable.Known("127.0.0.1:60061", 7));
         news.put(2L, new MemberTable.Known("[::1]:60062", 0));
         return MemberTable.EMPTY.withConfiguration(ConfState.ofVoters(1L, 2L), news);
@@ -100,21 +100,21 @@ class MutatedEncodingsTest {
         ByteWriter ticket = new ByteWriter();
         new Ticket(0x77, 3, 1, peers()).write(ticket);
         mutate(mutations, ticket.toByteArray(), ROUNDS, bytes -> Ticket.read(new ByteReader(bytes)));
-        mutate(mutations, Wire.failure(new Failure(Failure.Kind.NOT_LEADER, 2, "node 2 leads")), ROUNDS, bytes -> {
-            Failure failure = Wire.readFailure(new ByteReader(bytes));
+        mutate(mutations, TaskCodec.failure(new Failure(Failure.Kind.NOT_LEADER, 2, "node 2 leads")), ROUNDS, bytes -> {
+            Failure failure = TaskCodec.readFailure(new ByteReader(bytes));
             return failure == null ? "a result" : failure;
         });
         mutate(
                 mutations,
                 new ByteWriter().bool(true).int64(5_000).toByteArray(),
                 ROUNDS,
-                bytes -> Wire.Head.read(new ByteReader(bytes)));
+                bytes -> TaskCodec.Head.read(new ByteReader(bytes)));
     }
 
     /** Its checksum keeps most out; the second half has a right one over damaged lines. */
     @Test
     void theClusterFile(@TempDir Path directory) throws Exception {
-        SortedMap<Long, Long> confirmed = ClusterFile.byId();
+        SortedMap<Long, Long> confirmed = Ids.byId();
         confirmed.put(2L, 22L);
         ClusterFile sound = new ClusterFile(
                 Dialect.NATIVE,

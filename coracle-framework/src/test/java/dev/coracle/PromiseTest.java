@@ -38,14 +38,14 @@ class PromiseTest {
     }
 
     /** Answers in a world with the given executor. */
-    private static Answers answersOn(Executor executor) {
+    private static CallbackDispatcher answersOn(Executor executor) {
         World.Threads real = World.real().threads();
         Object threads = Proxy.newProxyInstance(
                 World.class.getClassLoader(),
                 new Class<?>[] {World.Threads.class},
                 (proxy, method, arguments) ->
                         method.getName().equals("dependents") ? executor : method.invoke(real, arguments));
-        return new Answers((World.Threads) threads, null);
+        return new CallbackDispatcher((World.Threads) threads, null);
     }
 
     private static String thread() {
@@ -138,7 +138,7 @@ class PromiseTest {
     void answersOfOneBatchMayWaitForEachOther() throws Exception {
         ForkJoinPool pool = new ForkJoinPool(2);
         try {
-            Answers answers = answersOn(pool);
+            CallbackDispatcher answers = answersOn(pool);
             List<Promise<Integer>> promises = new ArrayList<>();
             for (int i = 0; i < 100; i++) {
                 promises.add(answers.newPromise());
@@ -176,7 +176,7 @@ class PromiseTest {
     @Test
     void theOutcomeIsVisibleAndFinalWhileCallbacksWaitForTheExecutor() throws Exception {
         List<Runnable> held = new ArrayList<>();
-        Answers answers = answersOn(held::add);
+        CallbackDispatcher answers = answersOn(held::add);
         Promise<String> good = answers.newPromise();
         Promise<String> bad = answers.newPromise();
         CompletableFuture<String> afterGood = good.thenApply(value -> value);
@@ -226,8 +226,10 @@ class PromiseTest {
     void directAndRefusingExecutorsLoseNoCallbackAndRunNoneOnTheNode() throws Exception {
         dependents.shutdown();
         World.Threads real = World.real().threads();
-        for (Answers answers :
-                List.of(answersOn(dependents), new Answers(real, dependents), new Answers(real, Runnable::run))) {
+        for (CallbackDispatcher answers : List.of(
+                answersOn(dependents),
+                new CallbackDispatcher(real, dependents),
+                new CallbackDispatcher(real, Runnable::run))) {
             for (int i = 0; i < 3; i++) {
                 Promise<String> promise = answers.newPromise();
                 CompletableFuture<String> ranOn = promise.thenApply(value -> thread());
@@ -240,7 +242,7 @@ class PromiseTest {
 
     @Test
     void blockedCallbacksDoNotHoldOthersBack() throws Exception {
-        Answers answers = new Answers(World.real().threads(), null);
+        CallbackDispatcher answers = new CallbackDispatcher(World.real().threads(), null);
         int count = Runtime.getRuntime().availableProcessors() + 20;
         CountDownLatch started = new CountDownLatch(count);
         Semaphore gate = new Semaphore(0);

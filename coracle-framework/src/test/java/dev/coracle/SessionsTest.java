@@ -119,7 +119,7 @@ class SessionsTest {
 
     @Test
     void resultsBeyondTheLimitCostTheOldestSessions() {
-        byte[] longest = new byte[Sessions.MOST_ANSWER_BYTES];
+        byte[] longest = new byte[Sessions.MAX_ANSWER_BYTES];
         long index = 0;
         SessionId last = new SessionId(0, 0);
         int opened = 0;
@@ -129,7 +129,7 @@ class SessionsTest {
             for (int i = 1; i <= 50; i++) {
                 apply(command(last, i, 1, 1), ++index, longest);
             }
-            assertThat(sessions.bytes()).isLessThanOrEqualTo(Sessions.MOST_BYTES);
+            assertThat(sessions.bytes()).isLessThanOrEqualTo(Sessions.MAX_BYTES);
         }
         assertThat(opened).isEqualTo(11);
         assertThat(sessions.find(command(last, 1, 1, 1))).isInstanceOf(Sessions.Outcome.Remembered.class);
@@ -137,15 +137,15 @@ class SessionsTest {
 
     @Test
     void oneSessionAloneIsWithinTheLimit() {
-        assertThat((long) Sessions.WINDOW * (Sessions.MOST_ANSWER_BYTES + Sessions.OVERHEAD_BYTES)
+        assertThat((long) Sessions.WINDOW * (Sessions.MAX_ANSWER_BYTES + Sessions.OVERHEAD_BYTES)
                         + Sessions.OVERHEAD_BYTES)
-                .isLessThan(Sessions.MOST_BYTES);
+                .isLessThan(Sessions.MAX_BYTES);
     }
 
     @Test
     void aResultThatIsTooLongIsNotKeptButNeitherIsItsCommandAppliedTwice() {
         SessionId session = sessions.open(5, 77);
-        apply(command(session, 1, 1, 1), 6, new byte[Sessions.MOST_ANSWER_BYTES + 1]);
+        apply(command(session, 1, 1, 1), 6, new byte[Sessions.MAX_ANSWER_BYTES + 1]);
         Sessions.Outcome.Refused refused = refusal(command(session, 1, 1, 1));
         assertThat(refused.kind()).isEqualTo(Failure.Kind.RESULT_GONE);
         assertThat(refused.text()).contains("applied, once, at 6").contains("of 65537 bytes");

@@ -22,7 +22,8 @@ class SnapshotVersionTest {
     private static final int VERSION_OFFSET = 8;
 
     private static Replica<String, Long> replica(boolean olderMembers) {
-        return new Replica<>(new Journal(), Codec.utf8(), Codec.int64(), null, null, membership -> {}, olderMembers);
+        return new Replica<>(
+                new Journal(), Codec.utf8(), Codec.int64(), null, null, NativeFormat.INSTANCE, olderMembers);
     }
 
     private static byte[] snapshot(Replica<String, Long> replica) throws IOException {

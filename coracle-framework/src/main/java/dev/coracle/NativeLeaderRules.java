@@ -1,0 +1,30 @@
+package dev.coracle;
+
+import dev.coracle.node.Reply;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** The rules of a native leader: ids are reserved through the log and never reused. */
+final class NativeLeaderRules implements LeaderRules {
+    @Override
+    public void reserveId(TaskContext local, String address, long incarnation, long deadlineNanos, Reply<Long> reply) {
+        byte[] command = new Envelope.ReserveId(address, incarnation).encode();
+        local.node()
+                .propose(
+                        command,
+                        deadlineNanos,
+                        Replies.onDone(reply, id -> reply.done(Objects.requireNonNull((Long) id))));
+    }
+
+    @Override
+    public @Nullable String additionFault(long id, String address, Membership members) {
+        return members.table().removed().contains(id)
+                ? Ids.nameOf(id) + " was removed, and its id is not used again"
+                : null;
+    }
+
+    @Override
+    public boolean waitsForSilentVoters() {
+        return true;
+    }
+}

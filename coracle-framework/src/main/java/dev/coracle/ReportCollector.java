@@ -1,0 +1,49 @@
+package dev.coracle;
+
+import dev.coracle.node.Reply;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** Collects the reports of all members, on one of them. */
+final class ReportCollector {
+
+    private final LocalStatus localStatus;
+    private final Caller caller;
+    private final World.Worker worker;
+    private final RequestTimer timer;
+    private final Timing timing;
+
+    ReportCollector(LocalStatus localStatus, Caller caller, World.Worker worker, RequestTimer timer, Timing timing) {
+        this.localStatus = localStatus;
+        this.caller = caller;
+        this.worker = worker;
+        this.timer = timer;
+        this.timing = timing;
+    }
+
+    void collect(long deadlineNanos, Reply<List<MemberReport>> reply) {
+        localStatus.status(
+                deadlineNanos,
+                Replies.onDone(reply, status -> timer.schedule(() -> collectReports(status, deadlineNanos, reply), 0)));
+    }
+
+    private void collectReports(RaftStatus status, long deadlineNanos, Reply<List<MemberReport>> answer) {
+        List<CompletableFuture<MemberReport>> reports = new ArrayList<>();
+        for (Member member : status.members()) {
+            CompletableFuture<MemberReport> report =
+                    member.id() == status.id() ? new CompletableFuture<>() : StatusCall.ask(caller, member);
+            if (member.id() == status.id()) {
+                // The report asks the disk for its free space.
+                worker.execute(() -> report.complete(localStatus.report(status)));
+            }
+            timer.schedule(
+                    () -> report.complete(StatusCall.silent(member, "no answer in time")),
+                    Math.max(0, deadlineNanos - timing.nanoTime()));
+            reports.add(report);
+        }
+        var unused = CompletableFuture.allOf(reports.toArray(CompletableFuture[]::new))
+                .thenRun(() -> answer.done(
+                        reports.stream().map(CompletableFuture::join).toList()));
+    }
+}
