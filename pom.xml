@@ -476,11 +476,11 @@
                 <phase>verify</phase>
                 <goals><goal>check</goal></goals>
                 <configuration>
-                  <!-- Its grammar does not know annotated modules. -->
-                  <excludes>**/module-info.java</excludes>
+                  <!-- Its grammar does not know annotated modules. Internal packages are no API. -->
+                  <excludes>**/module-info.java,**/internal/**</excludes>
                   <violationSeverity>warning</violationSeverity>
                   <logViolationsToConsole>true</logViolationsToConsole>
-                  <!-- Every public type, method and constant has Javadoc; what an @Override inherits counts. -->
+                  <!-- Every public type, method and constant of the API has Javadoc; what an @Override inherits counts. -->
                   <checkstyleRules>
                     <module name="Checker">
                       <module name="TreeWalker">

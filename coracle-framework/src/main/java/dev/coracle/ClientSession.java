@@ -1,5 +1,7 @@
 package dev.coracle;
 
+import dev.coracle.internal.command.CommandSender;
+import dev.coracle.internal.command.SessionWindow;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;

@@ -1,5 +1,15 @@
 package dev.coracle;
 
+import dev.coracle.internal.base.HostAndPort;
+import dev.coracle.internal.client.BackupReceiver;
+import dev.coracle.internal.client.ClientOrigin;
+import dev.coracle.internal.client.ClientRoute;
+import dev.coracle.internal.client.OperatorCalls;
+import dev.coracle.internal.future.CallbackDispatcher;
+import dev.coracle.internal.membership.RemoveTask;
+import dev.coracle.internal.membership.TransferTask;
+import dev.coracle.internal.request.PendingRequests;
+import dev.coracle.internal.rpc.ClusterIdentity;
 import io.grpc.ChannelCredentials;
 import java.io.IOException;
 import java.io.OutputStream;

@@ -1,5 +1,9 @@
 package dev.coracle;
 
+import dev.coracle.internal.records.EnumType;
+import dev.coracle.internal.records.RecordCodec;
+import dev.coracle.internal.records.ValueReader;
+import dev.coracle.internal.records.ValueWriter;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;

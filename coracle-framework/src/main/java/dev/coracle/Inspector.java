@@ -1,8 +1,17 @@
 package dev.coracle;
 
-import dev.coracle.ByteReader.MalformedException;
 import dev.coracle.codec.Dialect;
 import dev.coracle.codec.EtcdConfChangeCodec;
+import dev.coracle.internal.application.ApplicationCode;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.StoredMembers;
+import dev.coracle.internal.raftify.RaftifyFormat;
+import dev.coracle.internal.state.Envelope;
+import dev.coracle.internal.state.LogFormat;
+import dev.coracle.internal.state.NativeFormat;
+import dev.coracle.internal.state.SnapshotHead;
+import dev.coracle.internal.status.StatusJson;
 import dev.coracle.node.Disk;
 import dev.coracle.node.FileDisk;
 import dev.coracle.node.SnapshotStore;

@@ -1,5 +1,6 @@
 package dev.coracle;
 
+import dev.coracle.internal.status.ClusterProblems;
 import java.time.Duration;
 import java.util.List;
 

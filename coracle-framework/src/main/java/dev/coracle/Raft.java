@@ -1,6 +1,18 @@
 package dev.coracle;
 
 import dev.coracle.codec.Dialect;
+import dev.coracle.internal.backup.Backup;
+import dev.coracle.internal.backup.BackupSource;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.command.CommandSender;
+import dev.coracle.internal.command.SessionWindow;
+import dev.coracle.internal.future.Promise;
+import dev.coracle.internal.member.Engine;
+import dev.coracle.internal.membership.LeaveJointTask;
+import dev.coracle.internal.membership.RemoveTask;
+import dev.coracle.internal.membership.TransferTask;
+import dev.coracle.internal.request.PendingRequests;
+import dev.coracle.internal.settings.Settings;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
 import dev.coracle.node.SnapshotStore;

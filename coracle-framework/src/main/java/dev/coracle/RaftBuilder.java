@@ -1,6 +1,10 @@
 package dev.coracle;
 
 import dev.coracle.codec.Dialect;
+import dev.coracle.internal.application.GuardedObserver;
+import dev.coracle.internal.base.HostAndPort;
+import dev.coracle.internal.member.Engine;
+import dev.coracle.internal.settings.Settings;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.StorageObserver;
 import io.grpc.ChannelCredentials;

@@ -1,5 +1,14 @@
 package dev.coracle;
 
+import dev.coracle.internal.base.HostAndPort;
+import dev.coracle.internal.client.ClientOrigin;
+import dev.coracle.internal.client.ClientRoute;
+import dev.coracle.internal.command.CommandSender;
+import dev.coracle.internal.command.SessionWindow;
+import dev.coracle.internal.future.CallbackDispatcher;
+import dev.coracle.internal.request.PendingRequests;
+import dev.coracle.internal.rpc.ClusterIdentity;
+import dev.coracle.internal.state.NativeFormat;
 import io.grpc.ChannelCredentials;
 import java.time.Duration;
 import java.util.ArrayList;

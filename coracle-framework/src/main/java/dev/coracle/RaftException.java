@@ -1,5 +1,6 @@
 package dev.coracle;
 
+import dev.coracle.internal.application.ApplicationCode;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;

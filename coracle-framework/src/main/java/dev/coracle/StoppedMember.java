@@ -1,6 +1,19 @@
 package dev.coracle;
 
 import dev.coracle.codec.Dialect;
+import dev.coracle.internal.backup.Backup;
+import dev.coracle.internal.backup.BackupHead;
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.ClusterIds;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.directory.StoredMembers;
+import dev.coracle.internal.state.LogFormat;
+import dev.coracle.internal.state.MemberContext;
+import dev.coracle.internal.state.MemberTable;
+import dev.coracle.internal.state.NativeFormat;
+import dev.coracle.internal.state.SnapshotHead;
 import dev.coracle.node.Disk;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.SnapshotStore;

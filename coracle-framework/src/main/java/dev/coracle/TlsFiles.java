@@ -1,5 +1,8 @@
 package dev.coracle;
 
+import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.tls.LoggingTrustManager;
+import dev.coracle.internal.tls.PemFile;
 import io.grpc.ChannelCredentials;
 import io.grpc.ServerCredentials;
 import io.grpc.TlsChannelCredentials;

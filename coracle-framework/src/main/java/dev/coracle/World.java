@@ -1,6 +1,9 @@
 package dev.coracle;
 
 import dev.coracle.codec.Dialect;
+import dev.coracle.internal.world.GrpcNetworks;
+import dev.coracle.internal.world.RealClock;
+import dev.coracle.internal.world.RealThreads;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Disk;
 import dev.coracle.node.FileDisk;

@@ -4,6 +4,9 @@ import static dev.coracle.Cluster.lines;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.coracle.internal.member.Engines;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.state.Sessions;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -25,9 +25,9 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** Members in this process, each in a directory of its own, over real files and the loopback. */
-final class Cluster implements AutoCloseable {
+public final class Cluster implements AutoCloseable {
     private static final Random RANDOM = new Random();
-    static final Duration PATIENCE = Duration.ofSeconds(20);
+    public static final Duration PATIENCE = Duration.ofSeconds(20);
 
     private final Path root;
     private final Map<String, Raft<String, Long, Journal>> running = new LinkedHashMap<>();
@@ -36,12 +36,12 @@ final class Cluster implements AutoCloseable {
     private boolean inMemory;
     private World world = World.real();
 
-    Cluster(Path root) {
+    public Cluster(Path root) {
         this.root = root;
     }
 
     /** Adds settings for all that are started from now on. */
-    Cluster with(Consumer<RaftBuilder<String, Long, Journal>> more) {
+    public Cluster with(Consumer<RaftBuilder<String, Long, Journal>> more) {
         settings = settings.andThen(more);
         return this;
     }
@@ -53,11 +53,11 @@ final class Cluster implements AutoCloseable {
     }
 
     /** Has all that are started from now on run in another world. */
-    void in(World newWorld) {
+    public void in(World newWorld) {
         world = newWorld;
     }
 
-    RaftBuilder<String, Long, Journal> builder(String name) {
+    public RaftBuilder<String, Long, Journal> builder(String name) {
         Journal journal = new Journal();
         journals.put(name, journal);
         RaftBuilder<String, Long, Journal> builder = Raft.builder(journal, Codec.utf8(), Codec.int64())
@@ -74,7 +74,7 @@ final class Cluster implements AutoCloseable {
         return builder;
     }
 
-    Raft<String, Long, Journal> start(String name, Consumer<RaftBuilder<String, Long, Journal>> more)
+    public Raft<String, Long, Journal> start(String name, Consumer<RaftBuilder<String, Long, Journal>> more)
             throws StartException, StorageException {
         RaftBuilder<String, Long, Journal> builder = builder(name);
         more.accept(builder);
@@ -83,12 +83,12 @@ final class Cluster implements AutoCloseable {
         return raft;
     }
 
-    Raft<String, Long, Journal> start(String name) throws StartException, StorageException {
+    public Raft<String, Long, Journal> start(String name) throws StartException, StorageException {
         return start(name, builder -> {});
     }
 
     /** Starts first members named a, b, c and so on, with ids from 1. */
-    List<Raft<String, Long, Journal>> startListed(List<Member> members) throws StartException, StorageException {
+    public List<Raft<String, Long, Journal>> startListed(List<Member> members) throws StartException, StorageException {
         List<Raft<String, Long, Journal>> started = new ArrayList<>();
         for (Member member : members) {
             started.add(startListed(member, members));
@@ -96,33 +96,34 @@ final class Cluster implements AutoCloseable {
         return started;
     }
 
-    Raft<String, Long, Journal> startListed(Member me, List<Member> members) throws StartException, StorageException {
+    public Raft<String, Long, Journal> startListed(Member me, List<Member> members)
+            throws StartException, StorageException {
         return start(
                 nameOf(me.id()), builder -> builder.raftAddress(me.address()).members(members));
     }
 
-    static String nameOf(long id) {
+    public static String nameOf(long id) {
         return String.valueOf((char) ('a' + id - 1));
     }
 
-    Path directory(String name) {
+    public Path directory(String name) {
         return root.resolve(name);
     }
 
-    Raft<String, Long, Journal> get(String name) {
+    public Raft<String, Long, Journal> get(String name) {
         return running.get(name);
     }
 
-    Journal journal(String name) {
+    public Journal journal(String name) {
         return journals.get(name);
     }
 
-    void stop(String name) {
+    public void stop(String name) {
         running.remove(name).close();
     }
 
     /** Voters with ids from 1 and addresses that were free a moment ago. */
-    static List<Member> listed(int count) {
+    public static List<Member> listed(int count) {
         List<Member> members = new ArrayList<>();
         for (String address : freeAddresses(count)) {
             members.add(Member.voter(members.size() + 1, address));
@@ -130,7 +131,7 @@ final class Cluster implements AutoCloseable {
         return members;
     }
 
-    static List<String> freeAddresses(int count) {
+    public static List<String> freeAddresses(int count) {
         Set<String> addresses = new LinkedHashSet<>();
         while (addresses.size() < count) {
             // Below the ports that the system gives to others, of which one could take it meanwhile.
@@ -147,7 +148,7 @@ final class Cluster implements AutoCloseable {
     }
 
     /** Waits for something that nothing tells of. */
-    static void until(String what, BooleanSupplier condition) {
+    public static void until(String what, BooleanSupplier condition) {
         long deadline = System.nanoTime() + PATIENCE.toNanos();
         while (!condition.getAsBoolean()) {
             assertThat(deadline - System.nanoTime()).as("%s, in time", what).isPositive();
@@ -155,7 +156,7 @@ final class Cluster implements AutoCloseable {
         }
     }
 
-    static Raft<String, Long, Journal> leaderOf(List<Raft<String, Long, Journal>> rafts) {
+    public static Raft<String, Long, Journal> leaderOf(List<Raft<String, Long, Journal>> rafts) {
         Supplier<Raft<String, Long, Journal>> leader = () -> rafts.stream()
                 .filter(raft -> raft.leader().map(Member::id).orElse(0L) == raft.id())
                 .findFirst()
@@ -165,7 +166,7 @@ final class Cluster implements AutoCloseable {
     }
 
     /** Makes a member lead, however often that must be tried: it may be behind, or the machine slow. */
-    static void handOver(Raft<String, Long, Journal> by, long id) {
+    public static void handOver(Raft<String, Long, Journal> by, long id) {
         until("node " + id + " leads", () -> {
             try {
                 by.transferLeadership(id).join();
@@ -176,7 +177,7 @@ final class Cluster implements AutoCloseable {
         });
     }
 
-    static List<String> lines(Raft<String, Long, Journal> raft) {
+    public static List<String> lines(Raft<String, Long, Journal> raft) {
         return raft.read(Journal::lines).join();
     }
 

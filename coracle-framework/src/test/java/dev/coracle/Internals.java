@@ -1,14 +1,18 @@
 package dev.coracle;
 
+import dev.coracle.internal.command.CommandSender;
+import dev.coracle.internal.command.SessionWindow;
+import dev.coracle.internal.member.Engine;
+
 /** Opens the API's package-private parts to the tests of internal packages. */
-final class Internals {
+public final class Internals {
     private Internals() {}
 
-    static Engine<?, ?, ?> engine(Raft<?, ?, ?> raft) {
+    public static Engine<?, ?, ?> engine(Raft<?, ?, ?> raft) {
         return raft.engine();
     }
 
-    static <C, R> ClientSession<C, R> session(CommandSender<C, R> commands, SessionWindow window) {
+    public static <C, R> ClientSession<C, R> session(CommandSender<C, R> commands, SessionWindow window) {
         return new ClientSession<>(commands, window);
     }
 }

@@ -11,16 +11,16 @@ import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
 
 /** Lines in the order in which they were added; a command's result is the number of lines then. */
-final class Journal implements StateMachine<String, Long> {
+public final class Journal implements StateMachine<String, Long> {
     private final List<String> lines = new ArrayList<>();
     /** Counted down when a snapshot begins to be written. */
-    volatile @Nullable CountDownLatch writing;
+    public volatile @Nullable CountDownLatch writing;
     /** What a snapshot waits for before it is written. */
-    volatile @Nullable CountDownLatch mayWrite;
+    public volatile @Nullable CountDownLatch mayWrite;
     /** What a snapshot waits for before it is restored. */
-    volatile @Nullable CountDownLatch mayRestore;
+    public volatile @Nullable CountDownLatch mayRestore;
     /** A command that the machine does not survive. */
-    static final String POISON = "poison";
+    public static final String POISON = "poison";
 
     @Override
     public Long apply(String command) {
@@ -75,7 +75,7 @@ final class Journal implements StateMachine<String, Long> {
         }
     }
 
-    List<String> lines() {
+    public List<String> lines() {
         return List.copyOf(lines);
     }
 }

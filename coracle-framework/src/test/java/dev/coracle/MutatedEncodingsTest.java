@@ -1,8 +1,20 @@
 package dev.coracle;
 
-import dev.coracle.ByteReader.MalformedException;
 import dev.coracle.codec.Dialect;
 import dev.coracle.contracts.Mutations;
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.membership.Ticket;
+import dev.coracle.internal.request.TaskCodec;
+import dev.coracle.internal.state.Envelope;
+import dev.coracle.internal.state.HashChain;
+import dev.coracle.internal.state.MemberContext;
+import dev.coracle.internal.state.MemberTable;
+import dev.coracle.internal.state.Sessions;
+import dev.coracle.internal.state.SnapshotHead;
 import dev.coracle.node.Failure;
 import dev.coracle.node.FileDisk;
 import dev.coracle.node.StorageException;

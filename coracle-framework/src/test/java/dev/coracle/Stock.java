@@ -7,9 +7,9 @@ import java.io.InputStream;
 import java.time.Instant;
 
 /** How many pieces there are. Takes {@code +5}, {@code -5}, {@code clear}, and the questions {@code count} and {@code time}. */
-final class Stock implements QueryableStateMachine<String, Long> {
+public final class Stock implements QueryableStateMachine<String, Long> {
     private long pieces;
-    volatile EntryInfo last = EntryInfo.of(0, null);
+    public volatile EntryInfo last = EntryInfo.of(0, null);
 
     @Override
     public Long apply(String command, EntryInfo entry) {
@@ -41,7 +41,7 @@ final class Stock implements QueryableStateMachine<String, Long> {
         };
     }
 
-    long pieces() {
+    public long pieces() {
         return pieces;
     }
 

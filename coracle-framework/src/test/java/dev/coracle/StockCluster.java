@@ -7,10 +7,10 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /** Three members in memory that keep a {@link Stock}. */
-final class StockCluster implements AutoCloseable {
-    final List<Raft<String, Long, Stock>> members = new ArrayList<>();
+public final class StockCluster implements AutoCloseable {
+    public final List<Raft<String, Long, Stock>> members = new ArrayList<>();
 
-    StockCluster(Consumer<RaftBuilder<String, Long, Stock>> settings) throws StartException, StorageException {
+    public StockCluster(Consumer<RaftBuilder<String, Long, Stock>> settings) throws StartException, StorageException {
         List<Member> listed = Cluster.listed(3);
         for (Member member : listed) {
             RaftBuilder<String, Long, Stock> builder = Raft.builder(new Stock(), Codec.utf8(), Codec.int64())
@@ -24,12 +24,12 @@ final class StockCluster implements AutoCloseable {
         }
     }
 
-    Raft<String, Long, Stock> leader() {
+    public Raft<String, Long, Stock> leader() {
         long id = members.get(0).awaitLeader().join().id();
         return members.stream().filter(member -> member.id() == id).findFirst().orElseThrow();
     }
 
-    Raft<String, Long, Stock> follower() {
+    public Raft<String, Long, Stock> follower() {
         Raft<String, Long, Stock> leader = leader();
         return members.stream().filter(member -> member != leader).findFirst().orElseThrow();
     }

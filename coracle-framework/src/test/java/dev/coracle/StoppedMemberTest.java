@@ -5,6 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.codec.EtcdConfChangeCodec;
 import dev.coracle.contracts.Mutations;
+import dev.coracle.internal.backup.Backup;
+import dev.coracle.internal.directory.ClusterIds;
+import dev.coracle.internal.state.MemberContext;
+import dev.coracle.internal.state.MemberTable;
 import dev.coracle.node.FileDisk;
 import dev.coracle.raft.ConfChangeSingle;
 import dev.coracle.raft.ConfChangeTransition;

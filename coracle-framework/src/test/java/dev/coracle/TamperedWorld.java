@@ -11,7 +11,7 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** The machine's world with a network that somebody has his hands in. */
-final class TamperedWorld {
+public final class TamperedWorld {
     /** Tells of a request, by its kind, whether its answer gets lost, after it was carried out. */
     volatile IntPredicate losesAnswer = kind -> false;
 
@@ -22,11 +22,11 @@ final class TamperedWorld {
         this(transport -> transport);
     }
 
-    TamperedWorld(UnaryOperator<Transport> transports) {
+    public TamperedWorld(UnaryOperator<Transport> transports) {
         this.transports = transports;
     }
 
-    World world() {
+    public World world() {
         World real = World.real();
         World.Networks networks = new World.Networks() {
             @Override

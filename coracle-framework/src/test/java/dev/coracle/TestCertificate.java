@@ -11,7 +11,7 @@ import java.util.Base64;
 import java.util.List;
 
 /** A certificate that signs itself, and its key, as PEM texts. */
-record TestCertificate(String certificate, String key) {
+public record TestCertificate(String certificate, String key) {
     private static final String PASSWORD = "only a test";
 
     /**
@@ -20,7 +20,7 @@ record TestCertificate(String certificate, String key) {
      * @param kind the options of keytool about the key
      * @param names the alternative names, as keytool takes them
      */
-    static TestCertificate generate(Path directory, String name, String kind, String names) throws Exception {
+    public static TestCertificate generate(Path directory, String name, String kind, String names) throws Exception {
         Path store = directory.resolve(name + ".p12");
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "keytool").toString(), "-storepass", PASSWORD));
@@ -46,7 +46,7 @@ record TestCertificate(String certificate, String key) {
     }
 
     /** Writes both to files beside those that may show themselves to its holder. */
-    TlsFiles files(Path directory, String name, String authorities) throws IOException {
+    public TlsFiles files(Path directory, String name, String authorities) throws IOException {
         return TlsFiles.of(
                 Files.writeString(directory.resolve(name + ".pem"), certificate),
                 Files.writeString(directory.resolve(name + ".key"), key),

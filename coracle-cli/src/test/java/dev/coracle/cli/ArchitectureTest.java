@@ -9,6 +9,9 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchRule;
 import dev.coracle.node.RaftNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
@@ -111,6 +114,36 @@ class ArchitectureTest {
     @Test
     void modulesUseOnlyModulesBelow() {
         holds(Rules::modulesUseOnlyThoseBelow, "raft.Core.higherModule(");
+    }
+
+    @Test
+    void internalPackagesUseOnlyThoseBeforeThem() {
+        holds(
+                rules -> PackageOrder.ofFramework(rules.root()).rule(),
+                "internal.state.Upwards.laterPackage()",
+                "internal.state.Upwards.entryPoint()",
+                "metrics.Outsider.internal()");
+        PackageOrder.ofTransport(ROOT).rule().check(MAIN);
+    }
+
+    @Test
+    void eachInternalPackageHasItsPlaceInTheOrderAndInTheDocs() throws IOException {
+        String docs = Files.readString(Path.of(System.getProperty("coracle.root"), "ARCHITECTURE.md"));
+        for (PackageOrder order : List.of(PackageOrder.ofFramework(ROOT), PackageOrder.ofTransport(ROOT))) {
+            assertThat(MAIN.stream().filter(order::isInternal).map(order::packageOf))
+                    .hasSameElementsAs(order.packages());
+            assertThat(docs)
+                    .containsSubsequence(order.packages().stream()
+                            .map(name -> "| `" + name + "` |")
+                            .toList());
+        }
+    }
+
+    @Test
+    void onlyTheEntryPointsKnowTheEngine() {
+        assertThat(MAIN.get(ROOT + ".internal.member.Engine").getDirectDependenciesToSelf())
+                .map(dependency -> dependency.getOriginClass().getSimpleName())
+                .containsOnly("Raft", "RaftBuilder");
     }
 
     @Test

@@ -131,10 +131,11 @@ record Rules(String root) {
      */
     ArchRule nothingThatIsSimulatedTakesTimeChanceOrThreads() {
         List<String> outside = List.of(
-                root + ".World",
-                root + ".Promise",
-                root + ".CallbackPool",
-                root + ".InitialStates",
+                root + ".internal.world.RealClock",
+                root + ".internal.world.RealThreads",
+                root + ".internal.future.Promise",
+                root + ".internal.world.CallbackPool",
+                root + ".internal.application.InitialStates",
                 root + ".testkit.Coroutine");
         Stream<Forbidden> threads = Stream.of(
                         Forbidden.members(
@@ -156,7 +157,7 @@ record Rules(String root) {
                 .flatMap(each -> each);
         return noClasses()
                 .that()
-                .resideInAnyPackage(root, root + ".testkit..", root + ".sim..")
+                .resideInAnyPackage(root, root + ".internal..", root + ".testkit..", root + ".sim..")
                 .and(DescribedPredicate.describe(
                         "are not among " + outside,
                         found -> outside.stream()
@@ -213,7 +214,7 @@ record Rules(String root) {
         String node = root + ".node.RaftNode";
         return noClasses()
                 .that()
-                .doNotHaveFullyQualifiedName(root + ".Engine")
+                .doNotHaveFullyQualifiedName(root + ".internal.member.NodeRunner")
                 .and()
                 .doNotHaveFullyQualifiedName(root + ".sim.SimCluster")
                 .and()
@@ -269,7 +270,10 @@ record Rules(String root) {
                 .whereLayer("cli")
                 .mayNotBeAccessedByAnyLayer();
         for (Module module : MODULES) {
-            architecture = architecture.layer(module.name()).definedBy(root + module.packages());
+            architecture = architecture
+                    .layer(module.name())
+                    .definedBy(
+                            root + module.packages(), root + module.packages().replace("..", "") + ".internal..");
         }
         for (Module module : MODULES) {
             architecture = module.uses().length == 0

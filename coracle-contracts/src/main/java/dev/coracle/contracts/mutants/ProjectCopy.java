@@ -172,7 +172,7 @@ public class ProjectCopy extends URLClassLoader {
 
     private static String moduleOf(String file) {
         int slash = file.indexOf('/');
-        if (slash < 0) {
+        if (slash < 0 || file.startsWith("internal/")) {
             return "coracle-framework";
         }
         String folder = file.substring(0, slash);

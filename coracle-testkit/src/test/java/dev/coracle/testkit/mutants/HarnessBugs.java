@@ -138,7 +138,7 @@ final class HarnessBugs {
             new Mutant(
                     "the file that says who the node is is not synced",
                     KEPT,
-                    "ClusterFile.java",
+                    "internal/directory/ClusterFile.java",
                     "                file.sync();\n",
                     ""),
             new Mutant(
@@ -162,8 +162,8 @@ final class HarnessBugs {
             new Mutant(
                     "a command is tried again whose fate is unknown",
                     ONCE,
-                    "Attempt.java",
-                    "case UNKNOWN, TIMED_OUT -> task.isRepeatable() && !route.hasStopped();",
+                    "internal/request/Attempt.java",
+                    "case UNKNOWN, TIMED_OUT -> task.isIdempotent() && !route.hasStopped();",
                     "case UNKNOWN, TIMED_OUT -> !route.hasStopped();"),
             new Mutant(
                     "a leader answers reads without confirming that it leads",
@@ -202,13 +202,13 @@ final class HarnessBugs {
             new Mutant(
                     "a snapshot's members are those of the time at which it is written",
                     SAME,
-                    "Replica.java",
-                    "rules.writeHead(head, out);",
-                    "rules.writeHead(new SnapshotHead(membership.table(), head.sessions(), head.hash()), out);"),
+                    "internal/state/Replica.java",
+                    "format.writeHead(head, out);",
+                    "format.writeHead(new SnapshotHead(membership.table(), head.sessions(), head.hash()), out);"),
             new Mutant(
                     "a snapshot's members are not restored",
                     SAME,
-                    "Replica.java",
+                    "internal/state/Replica.java",
                     "changed(metadata.index(), head.table(), metadata.confState());",
                     "changed(metadata.index(), membership.table(), metadata.confState());"),
             new Mutant(
@@ -220,25 +220,25 @@ final class HarnessBugs {
             new Mutant(
                     "a snapshot forgets the sessions",
                     ONCE,
-                    "Replica.java",
+                    "internal/state/Replica.java",
                     "sessions.restore(head.sessions());",
                     "sessions.restore(Sessions.none());"),
             new Mutant(
                     "a command of a session is applied each time that it comes",
                     ONCE,
-                    "Sessions.java",
+                    "internal/state/Sessions.java",
                     "if (answer != null) {",
                     "if (answer != null && answer.size < -1) {"),
             new Mutant(
                     "a node with an emptied directory asks nobody whether its id is new",
                     WHO,
-                    "IdentityCheck.java",
+                    "internal/identity/IdentityCheck.java",
                     "needed = others.isEmpty() ? 0 : others.size() / 2 + 1;",
                     "needed = 0;"),
             new Mutant(
                     "a node answers for a directory that it does not know",
                     WHO,
-                    "PeerRequests.java",
+                    "internal/identity/PeerAdmission.java",
                     "String refusal = Identity.refusal(other.id(), knownIncarnation(table, other.id()), other.incarnation());",
                     "String refusal = null;"),
             new Mutant(
@@ -256,7 +256,7 @@ final class HarnessBugs {
             new Mutant(
                     "a request whose connection broke was not sent",
                     ONCE,
-                    "Wire.java",
+                    "internal/rpc/Calls.java",
                     "if (!call.mayHaveArrived()) {",
                     "if (call.kind() == CallException.Kind.UNREACHABLE) {"),
             new Mutant(
@@ -280,31 +280,31 @@ final class HarnessBugs {
             new Mutant(
                     "an id is given away twice",
                     WHO,
-                    "MemberTable.java",
+                    "internal/state/MemberTable.java",
                     "return new MemberTable(members, removed, nextId + 1);",
                     "return new MemberTable(members, removed, nextId);"),
             new Mutant(
                     "the id of a removed member is given to the next",
                     WHO,
-                    "MemberTable.java",
+                    "internal/state/MemberTable.java",
                     "        long next = nextId;\n",
                     "        long next = 1;\n"),
             new Mutant(
                     "nobody learns where members have moved",
                     COME_AND_GO,
-                    "LeaderSearch.java",
-                    "engine.contacts().learnFromMember(member, address);",
+                    "internal/membership/LeaderSearch.java",
+                    "contacts.learnFromMember(member, address);",
                     ""),
             new Mutant(
                     "a voter goes although the others are no majority",
                     COME_AND_GO,
-                    "MajorityCheck.java",
+                    "internal/membership/MajorityCheck.java",
                     "return change.hasMajority(proven)",
                     "return change.hasMajority(change.voters())"),
             new Mutant(
                     "a joiner votes at once",
                     COME_AND_GO,
-                    "Join.java",
+                    "internal/membership/JoinTask.java",
                     "ConfChangeType.ADD_LEARNER_NODE,",
                     "ConfChangeType.ADD_NODE,"),
             new Mutant(
@@ -322,31 +322,31 @@ final class HarnessBugs {
             new Mutant(
                     "an Error of a query stops the member",
                     SERVES,
-                    "ApplicationCode.java",
+                    "internal/application/ApplicationCode.java",
                     "return code.apply(argument);\n        } catch (Throwable thrown) {",
                     "return code.apply(argument);\n        } catch (RuntimeException thrown) {"),
             new Mutant(
                     "a learner is promoted whatever it has stored",
                     COME_AND_GO,
-                    "MajorityCheck.java",
+                    "internal/membership/MajorityCheck.java",
                     "if (!laggingLearners.isEmpty()) {",
                     "if (laggingLearners.size() < 0) {"),
             new Mutant(
                     "a client's requests name no cluster",
                     WHO,
-                    "ClientTarget.java",
+                    "internal/client/ClientTarget.java",
                     "caller, found.clusterId(), found.address(), task.kind(),",
                     "caller, 0, found.address(), task.kind(),"),
             new Mutant(
                     "a check's refusal lifts the doubt of an earlier try",
                     ONCE,
-                    "Attempt.java",
+                    "internal/request/Attempt.java",
                     "earlier == null || refusedQuery ||",
                     "earlier == null || failure.kind() == Failure.Kind.COMMAND_REFUSED ||"),
             new Mutant(
                     "a founder that is listed alone derives the same cluster id again",
                     WHO,
-                    "DirectorySetup.java",
+                    "internal/member/DirectorySetup.java",
                     "first.size() == 1 ? ClusterIds.founded(",
                     "first.isEmpty() ? ClusterIds.founded("),
             new Mutant(
@@ -358,14 +358,14 @@ final class HarnessBugs {
             new Mutant(
                     "an older copy of a directory is let in",
                     COPIED,
-                    "CopyCheck.java",
+                    "internal/identity/CopyCheck.java",
                     "if (!StartHistory.mayInclude(starts, last.start)) {",
                     "if (starts.isEmpty()) {"),
             new Mutant(
                     "a clone is let in beside its original",
                     COPIED,
-                    "CopyCheck.java",
-                    "if (engine.contacts().answersElsewhere(caller.node(), caller.address())) {",
+                    "internal/identity/CopyCheck.java",
+                    "if (contacts.answersElsewhere(caller.node(), caller.address())) {",
                     "if (starts.isEmpty()) {"),
             new Mutant(
                     "a survivor begins a new cluster with changes that are not committed",
@@ -379,7 +379,7 @@ final class HarnessBugs {
             new Mutant(
                     "one of two voters is removed in one step",
                     COME_AND_GO,
-                    "Reconfiguration.java",
+                    "internal/membership/Reconfiguration.java",
                     "if (removedVoters(change) == 0 ||",
                     "if (removedVoters(change) >= 0 ||"),
             new Mutant(
@@ -391,7 +391,7 @@ final class HarnessBugs {
             new Mutant(
                     "who was removed is forgotten with the next change",
                     WHO,
-                    "MemberTable.java",
+                    "internal/state/MemberTable.java",
                     "        gone.addAll(removed);\n",
                     ""));
 

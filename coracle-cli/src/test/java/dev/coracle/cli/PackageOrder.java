@@ -1,0 +1,105 @@
+package dev.coracle.cli;
+
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+
+import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.Dependency;
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.lang.ArchRule;
+import com.tngtech.archunit.lang.conditions.ArchConditions;
+import java.util.List;
+
+/**
+ * The order of a module's internal packages. Each may use those before it, and the API without its entry points. Other
+ * modules may use none of them.
+ *
+ * @param api the module's exported package; the internal ones are below its subpackage {@code internal}
+ */
+record PackageOrder(String api, List<String> entryPoints, List<String> packages) {
+    static PackageOrder ofFramework(String root) {
+        return new PackageOrder(
+                root,
+                List.of(
+                        "Raft",
+                        "RaftBuilder",
+                        "RaftClient",
+                        "ClusterClient",
+                        "ClientSession",
+                        "MemberChanges",
+                        "StoppedMember",
+                        "Inspector",
+                        "TlsFiles"),
+                List.of(
+                        "base",
+                        "bytes",
+                        "records",
+                        "world",
+                        "settings",
+                        "application",
+                        "future",
+                        "state",
+                        "directory",
+                        "rpc",
+                        "local",
+                        "request",
+                        "command",
+                        "read",
+                        "status",
+                        "tls",
+                        "identity",
+                        "membership",
+                        "backup",
+                        "client",
+                        "raftify",
+                        "member"));
+    }
+
+    static PackageOrder ofTransport(String root) {
+        return new PackageOrder(
+                root + ".transport.grpc",
+                List.of("GrpcTransport", "GrpcTransportConfig", "GrpcClient", "RaftServiceClient"),
+                List.of(
+                        "support",
+                        "wire",
+                        "frames",
+                        "dial",
+                        "port",
+                        "local",
+                        "calls",
+                        "streams",
+                        "snapshots",
+                        "raftify",
+                        "server"));
+    }
+
+    ArchRule rule() {
+        return classes()
+                .should(ArchConditions.onlyHaveDependenciesWhere(
+                        DescribedPredicate.describe("they follow the order " + packages, this::allows)));
+    }
+
+    private boolean allows(Dependency dependency) {
+        JavaClass origin = dependency.getOriginClass();
+        JavaClass target = dependency.getTargetClass().getBaseComponentType();
+        if (!isInternal(origin)) {
+            return !isInternal(target) || origin.getPackageName().equals(api);
+        }
+        return isInternal(target) ? position(target) <= position(origin) : !isEntryPoint(target);
+    }
+
+    boolean isInternal(JavaClass type) {
+        return type.getName().startsWith(api + ".internal.");
+    }
+
+    String packageOf(JavaClass internal) {
+        return internal.getPackageName().replace(api + ".internal.", "");
+    }
+
+    private int position(JavaClass internal) {
+        return packages.indexOf(packageOf(internal));
+    }
+
+    private boolean isEntryPoint(JavaClass type) {
+        return entryPoints.stream().anyMatch(name -> (type.getName() + "$").startsWith(api + "." + name + "$"));
+    }
+}

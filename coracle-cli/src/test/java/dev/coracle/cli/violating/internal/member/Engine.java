@@ -1,0 +1,4 @@
+package dev.coracle.cli.violating.internal.member;
+
+/** Stands for a class of the last package. */
+public interface Engine {}

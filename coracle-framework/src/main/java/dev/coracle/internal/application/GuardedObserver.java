@@ -1,0 +1,97 @@
+package dev.coracle.internal.application;
+
+import dev.coracle.node.StorageObserver;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+
+/** Keeps the failures of the application's {@link StorageObserver} away from the node, which would stop. */
+public final class GuardedObserver implements StorageObserver {
+    private final StorageObserver target;
+
+    /** Only the first failure is logged, since an observer is called for every sync. */
+    private final AtomicBoolean logged = new AtomicBoolean();
+
+    public GuardedObserver(StorageObserver target) {
+        this.target = target;
+    }
+
+    @Override
+    public void onSync(long nanos, long bytes, long records) {
+        report(observer -> observer.onSync(nanos, bytes, records));
+    }
+
+    @Override
+    public void onSegmentCut(long nanos, int segments) {
+        report(observer -> observer.onSegmentCut(nanos, segments));
+    }
+
+    @Override
+    public void onSegmentPrepared() {
+        report(StorageObserver::onSegmentPrepared);
+    }
+
+    @Override
+    public void onSegmentPurged() {
+        report(StorageObserver::onSegmentPurged);
+    }
+
+    @Override
+    public void onCacheHit(int entries) {
+        report(observer -> observer.onCacheHit(entries));
+    }
+
+    @Override
+    public void onCacheMiss() {
+        report(StorageObserver::onCacheMiss);
+    }
+
+    @Override
+    public void onRead(long nanos, long bytes, int entries) {
+        report(observer -> observer.onRead(nanos, bytes, entries));
+    }
+
+    @Override
+    public void onSnapshotWritten(long nanos, long bytes, boolean failed) {
+        report(observer -> observer.onSnapshotWritten(nanos, bytes, failed));
+    }
+
+    @Override
+    public void onSnapshotRestored(long nanos, long bytes) {
+        report(observer -> observer.onSnapshotRestored(nanos, bytes));
+    }
+
+    @Override
+    public void onSnapshotsPurged(long nanos) {
+        report(observer -> observer.onSnapshotsPurged(nanos));
+    }
+
+    @Override
+    public void onCommitted(long nanos) {
+        report(observer -> observer.onCommitted(nanos));
+    }
+
+    @Override
+    public void onApplied(long nanos, int entries) {
+        report(observer -> observer.onApplied(nanos, entries));
+    }
+
+    @Override
+    public void onSnapshotSent(long to, boolean failed) {
+        report(observer -> observer.onSnapshotSent(to, failed));
+    }
+
+    @Override
+    public void onSnapshotReceived(long from) {
+        report(observer -> observer.onSnapshotReceived(from));
+    }
+
+    private void report(Consumer<StorageObserver> event) {
+        try {
+            ApplicationCode.run(event, target);
+        } catch (ApplicationCode.FailedException e) {
+            if (logged.compareAndSet(false, true)) {
+                e.log("the storage observer threw; the member continues, and logs no further failures of it");
+            }
+        }
+    }
+}

@@ -1,0 +1,10 @@
+/**
+ * Guards around the application's code and its state machine.
+ *
+ * <p>May use the API's values and interfaces, and the internal packages up to {@code settings} in the order of
+ * ARCHITECTURE.md. Internal: not covered by the API's compatibility promise.
+ */
+@NullMarked
+package dev.coracle.internal.application;
+
+import org.jspecify.annotations.NullMarked;

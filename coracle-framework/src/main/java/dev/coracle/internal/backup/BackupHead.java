@@ -1,0 +1,117 @@
+package dev.coracle.internal.backup;
+
+import dev.coracle.codec.Dialect;
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.raft.ConfState;
+import dev.coracle.raft.SnapshotMetadata;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * What stands before the data in a {@link Backup}: which member wrote it, and what follows.
+ *
+ * @param timeMillis when it was written, since 1970
+ * @param clusterName the name of the cluster
+ * @param id the member that wrote it
+ * @param incarnation the identity of that member's directory, by which its cluster knows it
+ * @param address where that member listened
+ * @param snapshot what the data cover
+ * @param dataBytes the length of the data
+ * @param lastIndex the last of the entries behind the data
+ */
+public record BackupHead(
+        long timeMillis,
+        String clusterName,
+        long id,
+        long incarnation,
+        String address,
+        SnapshotMetadata snapshot,
+        long dataBytes,
+        long lastIndex) {
+    /** What a member says of itself when it writes a backup. */
+    public static BackupHead of(
+            long timeMillis, ClusterFile file, SnapshotMetadata snapshot, long dataBytes, long lastIndex) {
+        return new BackupHead(
+                timeMillis,
+                file.clusterName(),
+                file.id(),
+                file.incarnation(),
+                file.address(),
+                snapshot,
+                dataBytes,
+                lastIndex);
+    }
+
+    /** The directory of the member that wrote this, in another cluster. */
+    public ClusterFile toClusterFile(long clusterId) {
+        return new ClusterFile(
+                Dialect.NATIVE,
+                clusterId,
+                clusterName,
+                id,
+                incarnation,
+                ClusterFile.State.MEMBER,
+                address,
+                List.of(),
+                Ids.byId(),
+                Ids.byId(),
+                ClusterFile.Past.NONE);
+    }
+
+    byte[] encode() {
+        ConfState members = snapshot.confState();
+        ByteWriter out = new ByteWriter()
+                .int64(timeMillis)
+                .text(clusterName)
+                .int64(id)
+                .int64(incarnation)
+                .text(address)
+                .int64(snapshot.index())
+                .int64(snapshot.term());
+        for (List<Long> ids :
+                List.of(members.voters(), members.learners(), members.votersOutgoing(), members.learnersNext())) {
+            out.int32(ids.size());
+            ids.forEach(out::int64);
+        }
+        return out.bool(members.autoLeave()).int64(dataBytes).int64(lastIndex).toByteArray();
+    }
+
+    public static BackupHead decode(byte[] bytes) throws MalformedException {
+        ByteReader in = new ByteReader(bytes);
+        long timeMillis = in.int64("time");
+        String clusterName = in.text("clusterName");
+        long id = in.int64("id");
+        long incarnation = in.int64("incarnation");
+        String address = in.text("address");
+        long index = in.int64("index");
+        long term = in.int64("term");
+        ConfState members = new ConfState(
+                ids("voters", in),
+                ids("learners", in),
+                ids("votersOutgoing", in),
+                ids("learnersNext", in),
+                in.bool("autoLeave"));
+        SnapshotMetadata snapshot = new SnapshotMetadata(index, term, members);
+        BackupHead head = new BackupHead(
+                timeMillis, clusterName, id, incarnation, address, snapshot, in.int64("dataBytes"), in.int64("last"));
+        in.end("head");
+        ByteReader.require(head.dataBytes >= 0, "dataBytes", head.dataBytes + " must not be less than 0");
+        ByteReader.require(
+                index >= 0 && head.lastIndex >= index,
+                "last",
+                head.lastIndex + " must not be less than the snapshot's index " + index);
+        return head;
+    }
+
+    private static List<Long> ids(String what, ByteReader in) throws MalformedException {
+        List<Long> ids = new ArrayList<>();
+        for (int i = in.count(what, Long.BYTES); i > 0; i--) {
+            ids.add(in.int64(what));
+        }
+        return ids;
+    }
+}

@@ -1,0 +1,147 @@
+package dev.coracle.internal.backup;
+
+import dev.coracle.World;
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.node.Clock;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import dev.coracle.node.SnapshotStore;
+import dev.coracle.transport.grpc.CallHandler.Responder;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends backups to clients: first a {@link BackupHead}, then the data, one piece per request. A client that is silent for a
+ * minute is taken to be gone. Reading a large snapshot occupies the disk for seconds, so backups have a worker of their own.
+ */
+public final class BackupSender implements AutoCloseable {
+    /** The first request of a client, which has no number yet. */
+    public static final long BEGIN = 0;
+
+    /** The size of every piece but the last, in all versions. */
+    public static final int PIECE_BYTES = 1 << 20;
+
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+    private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    /** More than one, so that an abandoned backup does not block the next. */
+    private static final int MAX_SESSIONS = 4;
+
+    private record Session(SnapshotStore.Source source, InputStream data, long usedNanos) {}
+
+    private final BackupSource backups;
+    private final Clock clock;
+    private final World.Worker worker;
+
+    /** Whoever removes a session closes it or puts it back. */
+    private final ConcurrentSkipListMap<Long, Session> sessions = new ConcurrentSkipListMap<>();
+
+    private volatile boolean closed;
+
+    /** Confined to the worker. Follows the clock, so that numbers are not reused after a restart. */
+    private long lastNumber = Long.MIN_VALUE;
+
+    /** @param worker the worker of {@code backups} */
+    public BackupSender(BackupSource backups, Clock clock, World.Worker worker) {
+        this.backups = backups;
+        this.clock = clock;
+        this.worker = worker;
+    }
+
+    /** Answers a request: the number of a session, or {@link #BEGIN}. */
+    public void handle(ByteReader in, Responder responder) throws MalformedException {
+        long number = in.int64("session");
+        long leftNanos = in.int64("leftNanos");
+        in.end("request");
+        if (number != BEGIN) {
+            worker.execute(() -> next(number, responder));
+            return;
+        }
+        backups.open(
+                clock.nanoTime() + Math.max(1, Math.min(leftNanos, TimeUnit.HOURS.toNanos(1))),
+                new Reply<>() {
+                    @Override
+                    public void done(BackupSource.Opened opened) {
+                        begin(opened, responder);
+                    }
+
+                    @Override
+                    public void failed(Failure failure) {
+                        responder.refuse(failure.text());
+                    }
+                },
+                e -> responder.refuse(String.valueOf(e.getMessage())));
+    }
+
+    private void begin(BackupSource.Opened opened, Responder responder) {
+        if (sessions.size() >= MAX_SESSIONS) {
+            release(opened.source());
+            responder.refuse(Ids.nameOf(opened.head().id()) + " is sending " + MAX_SESSIONS
+                    + " backups already: ask another member, or later");
+            return;
+        }
+        // Odd, and therefore not BEGIN.
+        lastNumber = Math.max(lastNumber + 1, clock.nanoTime()) | 1;
+        keep(lastNumber, opened.source(), opened.source().data());
+        responder.answer(
+                new ByteWriter().int64(lastNumber).rest(opened.head().encode()).toByteArray());
+    }
+
+    private void next(long number, Responder responder) {
+        Session session = sessions.remove(number);
+        if (session == null) {
+            responder.refuse("this backup was given up after a minute without a request: begin again");
+            return;
+        }
+        try {
+            byte[] piece = session.data.readNBytes(PIECE_BYTES);
+            if (piece.length < PIECE_BYTES) {
+                release(session.source);
+            } else {
+                keep(number, session.source, session.data);
+            }
+            responder.answer(piece);
+        } catch (IOException e) {
+            release(session.source);
+            responder.refuse(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private void keep(long number, SnapshotStore.Source source, InputStream data) {
+        sessions.put(number, new Session(source, data, clock.nanoTime()));
+        worker.schedule(this::endUnused, PATIENCE_NANOS);
+        endUnused();
+    }
+
+    private void endUnused() {
+        sessions.forEach((number, session) -> {
+            if ((closed || clock.nanoTime() - session.usedNanos >= PATIENCE_NANOS)
+                    && sessions.remove(number, session)) {
+                release(session.source);
+            }
+        });
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        backups.close();
+        endUnused();
+    }
+
+    private static void release(SnapshotStore.Source source) {
+        try {
+            source.close();
+        } catch (IOException e) {
+            LOG.warn("closing a snapshot failed: {}", e.toString());
+        }
+    }
+}

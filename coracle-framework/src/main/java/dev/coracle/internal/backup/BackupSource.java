@@ -1,0 +1,105 @@
+package dev.coracle.internal.backup;
+
+import dev.coracle.World;
+import dev.coracle.codec.Dialect;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.node.Clock;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import dev.coracle.node.SnapshotStore;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.RawNode;
+import dev.coracle.raft.SnapshotMetadata;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** Where every backup of a running member begins: takes a snapshot of everything acknowledged so far, and opens it. */
+public final class BackupSource implements AutoCloseable {
+    public static final String NO_BACKUPS = "a cluster of raft-rs's dialect has no backups";
+
+    /** How many snapshots are tried. A newer snapshot can purge one before it is opened. */
+    private static final int TRIES = 5;
+
+    /** Opens a snapshot of this member. */
+    public interface Opener {
+        SnapshotStore.Source open(SnapshotMetadata snapshot) throws StorageException;
+    }
+
+    /** The content of a backup. The receiver closes the source. */
+    public record Opened(BackupHead head, SnapshotStore.Source source) {}
+
+    private final SnapshotTaker snapshots;
+    private final Opener opener;
+    private final Supplier<ClusterFile> file;
+    private final Clock clock;
+    private final World.Worker worker;
+
+    /** Kept outside the worker, which drops its tasks at its end: each of these has a caller to answer. */
+    private final Queue<Runnable> openings = new ConcurrentLinkedQueue<>();
+
+    private volatile boolean closed;
+
+    public BackupSource(
+            SnapshotTaker snapshots, Opener opener, Supplier<ClusterFile> file, Clock clock, World.Worker worker) {
+        this.snapshots = snapshots;
+        this.opener = opener;
+        this.file = file;
+        this.clock = clock;
+        this.worker = worker;
+    }
+
+    /**
+     * Begins a backup. Exactly one of the two receivers is called; a success is reported on the worker.
+     *
+     * @param unreadable called if no snapshot can be opened
+     */
+    public void open(long deadlineNanos, Reply<Opened> reply, Consumer<StorageException> unreadable) {
+        if (file.get().dialect() == Dialect.NATIVE) {
+            open(deadlineNanos, TRIES, reply, unreadable);
+        } else {
+            reply.failed(Replies.refused(NO_BACKUPS));
+        }
+    }
+
+    private void open(long deadlineNanos, int tries, Reply<Opened> reply, Consumer<StorageException> unreadable) {
+        Consumer<StorageException> again =
+                tries > 1 ? e -> open(deadlineNanos, tries - 1, reply, unreadable) : unreadable;
+        snapshots.takeComplete(deadlineNanos, Replies.onDone(reply, snapshot -> {
+            openings.add(() -> open(snapshot, reply, again));
+            worker.execute(this::drain);
+            if (closed) {
+                drain();
+            }
+        }));
+    }
+
+    private void open(SnapshotMetadata snapshot, Reply<Opened> reply, Consumer<StorageException> unreadable) {
+        if (closed) {
+            reply.failed(new Failure(Failure.Kind.STOPPED, RawNode.NONE, "the node has stopped"));
+            return;
+        }
+        try {
+            SnapshotStore.Source source = opener.open(snapshot);
+            reply.done(new Opened(
+                    BackupHead.of(clock.timeMillis(), file.get(), snapshot, source.size(), snapshot.index()), source));
+        } catch (StorageException e) {
+            unreadable.accept(e);
+        }
+    }
+
+    private void drain() {
+        for (Runnable opening = openings.poll(); opening != null; opening = openings.poll()) {
+            opening.run();
+        }
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        worker.close();
+        drain();
+    }
+}

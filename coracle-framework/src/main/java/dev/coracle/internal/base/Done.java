@@ -1,0 +1,7 @@
+package dev.coracle.internal.base;
+
+/** What comes of something that has no result. */
+public enum Done {
+    /** It is done. */
+    DONE
+}

@@ -1,0 +1,9 @@
+package dev.coracle.internal.base;
+
+/** The logger of all of the framework's classes. */
+public final class Logging {
+    /** Applications configure this name, so it must not follow the names of internal classes. */
+    public static final String NAME = "dev.coracle.Raft";
+
+    private Logging() {}
+}

@@ -1,0 +1,43 @@
+package dev.coracle.internal.base;
+
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import dev.coracle.raft.RawNode;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Builds replies from functions. */
+public final class Replies {
+
+    private Replies() {}
+
+    /** Says that nothing was done, and that trying again makes no sense. */
+    public static Failure refused(String text) {
+        return new Failure(Failure.Kind.REFUSED_CONFIG, RawNode.NONE, text);
+    }
+
+    /** A reply that goes on when something is done, and fails another one if it is not. */
+    public static <T extends @Nullable Object> Reply<T> onDone(Reply<?> outer, Consumer<? super T> next) {
+        return Replies.<T>of(next, outer::failed);
+    }
+
+    /** A reply made of two functions. */
+    public static <T extends @Nullable Object> Reply<T> of(Consumer<? super T> next, Consumer<Failure> onFailure) {
+        return new Reply<>() {
+            @Override
+            public void done(T result) {
+                next.accept(result);
+            }
+
+            @Override
+            public void failed(Failure failure) {
+                onFailure.accept(failure);
+            }
+        };
+    }
+
+    /** A reply for a request whose outcome does not matter. */
+    public static <T extends @Nullable Object> Reply<T> ignored() {
+        return Replies.<T>of(result -> {}, failure -> {});
+    }
+}

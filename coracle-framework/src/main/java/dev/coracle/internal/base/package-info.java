@@ -1,0 +1,10 @@
+/**
+ * Small helpers for ids, addresses, replies and logging.
+ *
+ * <p>May use the API's values and interfaces, and no other internal package. Internal: not covered by the API's
+ * compatibility promise.
+ */
+@NullMarked
+package dev.coracle.internal.base;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,71 @@
+package dev.coracle.internal.client;
+
+import dev.coracle.Caller;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.membership.ReserveIdTask;
+import dev.coracle.internal.request.TaskCodec;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.Calls;
+import dev.coracle.internal.rpc.ClusterIdentity;
+import dev.coracle.internal.rpc.MemberList;
+import dev.coracle.node.Failure;
+import dev.coracle.raft.RawNode;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Finds out which cluster listens at an address. */
+final class ClusterProbe {
+
+    // Older members state id and name only in refusals, whose texts are fixed by their release.
+    private static final Pattern ID = Pattern.compile("cluster: it is (\\d+) here");
+
+    private static final Pattern NAME = Pattern.compile("is not that of this cluster, \"(.+)\"$", Pattern.DOTALL);
+
+    private static final long GUESSED_ID = -1;
+
+    private ClusterProbe() {}
+
+    /** Asks which cluster listens at an address. An older member may leave the name unknown. */
+    static CompletableFuture<ClusterIdentity> at(Caller caller, String address, Duration timeout) {
+        return Calls.members(caller, 0, address, timeout)
+                .thenCompose(list -> list.isFromOlderMember()
+                        ? olderId(caller, address, timeout)
+                                .thenCompose(id -> olderName(caller, id, address, list, timeout)
+                                        .thenApply(name -> new ClusterIdentity(id, name)))
+                        : CompletableFuture.completedFuture(list.cluster()));
+    }
+
+    /** Calls with a wrong id. Unlike {@link CallKind#IDENTIFY}, that works with a certificate of any role. */
+    private static CompletableFuture<Long> olderId(Caller caller, String address, Duration timeout) {
+        return Calls.members(caller, GUESSED_ID, address, timeout).handle((list, error) -> {
+            if (error == null) {
+                return GUESSED_ID;
+            }
+            Matcher id = ID.matcher(Calls.text(error));
+            if (!id.find()) {
+                throw new CompletionException(Calls.cause(error));
+            }
+            return Long.parseUnsignedLong(id.group(1));
+        });
+    }
+
+    /** Asks to join under the empty name, which no cluster has: the leader refuses that and changes nothing. */
+    private static CompletableFuture<String> olderName(
+            Caller caller, long id, String address, MemberList list, Duration timeout) {
+        if (list.leader() == RawNode.NONE) {
+            return CompletableFuture.completedFuture("");
+        }
+        // The member's leader may be gone, and a client without a name must not wait long for that.
+        byte[] request = TaskCodec.request(new ReserveIdTask("", address, 0), true, timeout.toNanos() / 5);
+        return Calls.send(caller, id, address, CallKind.JOIN_TICKET, request, timeout)
+                .thenApply(Calls.decoding(address, answer -> {
+                    Failure refusal = TaskCodec.readFailure(new ByteReader(answer));
+                    Matcher name = NAME.matcher(refusal == null ? "" : refusal.text());
+                    return name.find() ? name.group(1) : "";
+                }))
+                .exceptionally(error -> "");
+    }
+}

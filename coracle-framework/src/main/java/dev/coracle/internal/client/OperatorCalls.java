@@ -1,0 +1,252 @@
+package dev.coracle.internal.client;
+
+import dev.coracle.Caller;
+import dev.coracle.Member;
+import dev.coracle.MemberReport;
+import dev.coracle.World;
+import dev.coracle.internal.base.HostAndPort;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.client.ClusterBinding.Answer;
+import dev.coracle.internal.future.Promise;
+import dev.coracle.internal.request.Attempt;
+import dev.coracle.internal.request.RequestOrigin;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.Calls;
+import dev.coracle.internal.rpc.StaggeredCalls;
+import dev.coracle.internal.status.StatusCall;
+import dev.coracle.transport.grpc.CallException;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * The requests of a {@code ClusterClient} that go to particular members instead of the leader. Each ends by its deadline, and
+ * when the client is closed.
+ */
+public final class OperatorCalls {
+    static final Duration MAX_SNAPSHOT = Duration.ofHours(1);
+
+    private static final int MAX_OPEN = 1024;
+
+    /** How much later than another member the first address may answer, and still be the source of a backup. */
+    private static final long FIRST_ADDRESS_NANOS = TimeUnit.MILLISECONDS.toNanos(700);
+
+    /** A member's answer to a request for a snapshot. Older members do not first catch up with the leader. */
+    private record Taken(long index, boolean byOlderMember) {
+        static Taken decode(byte[] answer) throws MalformedException {
+            return new Taken(new ByteReader(answer).int64("index"), answer.length == Long.BYTES);
+        }
+    }
+
+    private final ClusterBinding cluster;
+    private final Caller caller;
+    private final World.Worker worker;
+    private final RequestOrigin side;
+    private final Duration timeout;
+    private final AtomicLong numbers = new AtomicLong();
+
+    /** Whoever removes a promise completes it. Timers hold only its number, so they do not retain results. */
+    private final ConcurrentSkipListMap<Long, Promise<?>> open = new ConcurrentSkipListMap<>();
+
+    private volatile boolean closed;
+
+    public OperatorCalls(
+            ClusterBinding cluster, Caller caller, World.Worker worker, RequestOrigin side, Duration timeout) {
+        this.cluster = cluster;
+        this.caller = caller;
+        this.worker = worker;
+        this.side = side;
+        this.timeout = timeout.compareTo(MAX_SNAPSHOT) > 0 ? MAX_SNAPSHOT : timeout;
+    }
+
+    public CompletableFuture<List<Member>> members() {
+        return run(timeout, () -> find().thenApply(found -> found.list().members()));
+    }
+
+    public CompletableFuture<List<MemberReport>> status() {
+        return run(timeout, () -> find().thenCompose(this::reports));
+    }
+
+    private CompletableFuture<List<MemberReport>> reports(Answer found) {
+        // A silent member must get its report before the whole request times out.
+        Duration patience = Collections.min(List.of(StatusCall.PATIENCE, timeout.dividedBy(2)));
+        List<CompletableFuture<MemberReport>> reports = found.list().members().stream()
+                .map(member -> StatusCall.ask(caller, found.clusterId(), member, patience))
+                .toList();
+        return CompletableFuture.allOf(reports.toArray(CompletableFuture[]::new))
+                .thenApply(done -> reports.stream().map(CompletableFuture::join).toList());
+    }
+
+    public CompletableFuture<Long> snapshot(String address) {
+        HostAndPort.require("address", address, 1);
+        return run(
+                MAX_SNAPSHOT,
+                () -> find()
+                        // A cluster of raft-rs's dialect takes snapshots, but refuses to list its members.
+                        .exceptionallyCompose(error ->
+                                cluster.acceptsAnyClusterAt(address) && endedBy(CallException.Kind.REFUSED, error)
+                                        ? CompletableFuture.completedFuture(new Answer(0, address, cluster.members()))
+                                        : CompletableFuture.failedFuture(error))
+                        .thenCompose(found -> take(found.clusterId(), address)
+                                .thenCompose(taken -> taken.byOlderMember
+                                        ? coverCommitted(found, address, taken)
+                                        : CompletableFuture.completedFuture(taken)))
+                        .thenApply(Taken::index));
+    }
+
+    private CompletableFuture<Taken> take(long clusterId, String address) {
+        byte[] request = new ByteWriter().int64(MAX_SNAPSHOT.toNanos()).toByteArray();
+        return callWhileAlive(clusterId, address, CallKind.SNAPSHOT, request)
+                .thenApply(Calls.decoding(address, Taken::decode));
+    }
+
+    /** Makes an older member's snapshot cover the highest commit index that any member reports. */
+    private CompletableFuture<Taken> coverCommitted(Answer found, String address, Taken first) {
+        long clusterId = found.clusterId();
+        return reports(found).thenCompose(reports -> {
+            long commit = reports.stream().mapToLong(MemberReport::commit).max().orElse(0);
+            if (first.index >= commit) {
+                return CompletableFuture.completedFuture(first);
+            }
+            byte[] request = new ByteWriter()
+                    .int64(commit)
+                    .int64(Attempt.lessMargin(timeout.toNanos()))
+                    .toByteArray();
+            return call(clusterId, address, CallKind.AWAIT_APPLIED, request, timeout)
+                    .thenCompose(applied -> take(clusterId, address))
+                    // That one may have been in progress already; the next one cannot.
+                    .thenCompose(taken -> taken.index >= commit
+                            ? CompletableFuture.completedFuture(taken)
+                            : take(clusterId, address));
+        });
+    }
+
+    /**
+     * Has one member do something that takes as long as a snapshot. The next member is asked as well when one fails or takes
+     * longer than a request may, since its disk may hang.
+     */
+    <T> CompletableFuture<T> atAnyMember(Function<Answer, CompletableFuture<T>> work) {
+        return run(
+                MAX_SNAPSHOT,
+                () -> find().thenCompose(this::preferFirstAddress).thenCompose(found -> {
+                    List<String> order = cluster.addresses();
+                    order.sort(Comparator.comparing(cluster::awaits));
+                    order.remove(found.address());
+                    order.add(0, found.address());
+                    return StaggeredCalls.first(
+                            worker,
+                            order,
+                            timeout.toNanos(),
+                            address -> cluster.ask(address).thenCompose(work));
+                }));
+    }
+
+    /** A restored member has the id of the backup's source, so a slow first connection should not decide which member that is. */
+    private CompletableFuture<Answer> preferFirstAddress(Answer found) {
+        return StaggeredCalls.first(
+                worker,
+                List.of(cluster.addresses().get(0), found.address()),
+                FIRST_ADDRESS_NANOS,
+                address -> address.equals(found.address())
+                        ? CompletableFuture.completedFuture(found)
+                        : cluster.ask(address).thenApply(first -> first.knowsLeader() ? first : found));
+    }
+
+    /** Searches twice if a known cluster is silent: a single lost or slow answer should not fail the request. */
+    private CompletableFuture<Answer> find() {
+        return search().exceptionallyCompose(error -> cluster.id() != 0 && endedBy(CallException.Kind.DEADLINE, error)
+                ? search()
+                : CompletableFuture.failedFuture(error));
+    }
+
+    /** Tells how the last call of a failed search ended. */
+    private static boolean endedBy(CallException.Kind kind, Throwable error) {
+        return Calls.cause(error).getCause() instanceof CallException last && last.kind() == kind;
+    }
+
+    private CompletableFuture<Answer> search() {
+        return ClientSearch.begin(cluster, worker, ClientSearch.Goal.MEMBER, List.of());
+    }
+
+    CompletableFuture<byte[]> call(long clusterId, String address, int kind, byte[] request, Duration limit) {
+        return Calls.send(caller, clusterId, address, kind, request, limit);
+    }
+
+    /** A call that may take as long as a snapshot, but fails early if the member stops answering pings. */
+    CompletableFuture<byte[]> callWhileAlive(long clusterId, String address, int kind, byte[] request) {
+        CompletableFuture<byte[]> call = call(clusterId, address, kind, request, MAX_SNAPSHOT);
+        CompletableFuture<byte[]> result = call.copy();
+        var unused = result.whenComplete((answer, error) -> call.cancel(false));
+        watch(clusterId, address, result);
+        return result;
+    }
+
+    private void watch(long clusterId, String address, CompletableFuture<byte[]> result) {
+        worker.schedule(
+                () -> {
+                    if (result.isDone()) {
+                        return;
+                    }
+                    var unused = Calls.members(caller, clusterId, address, timeout)
+                            .whenComplete((list, error) -> {
+                                if (error != null
+                                        && (Calls.is(CallException.Kind.DEADLINE, error)
+                                                || Calls.is(CallException.Kind.UNREACHABLE, error)
+                                                || Calls.isOtherCluster(error))) {
+                                    result.completeExceptionally(error);
+                                } else {
+                                    watch(clusterId, address, result);
+                                }
+                            });
+                },
+                TimeUnit.SECONDS.toNanos(1));
+    }
+
+    /** Starts a request on the worker, and returns a future that may be handed to the application. */
+    <T> CompletableFuture<T> run(Duration limit, Supplier<CompletableFuture<T>> request) {
+        Promise<T> promise = side.newPromise();
+        long number = numbers.incrementAndGet();
+        open.put(number, promise);
+        if (closed) {
+            close();
+        } else if (open.size() > MAX_OPEN) {
+            fail(number, new IOException("the client has " + MAX_OPEN + " open requests already: wait for them"));
+        } else {
+            worker.schedule(
+                    () -> fail(number, new IOException("no answer in time, which is " + limit.toMillis() + " ms")),
+                    limit.toNanos());
+            var unused = CompletableFuture.completedFuture(request)
+                    .thenComposeAsync(Supplier::get, worker::execute)
+                    .whenComplete((value, error) -> {
+                        if (error != null) {
+                            fail(number, Calls.cause(error));
+                        } else if (open.remove(number) != null) {
+                            promise.answer(value);
+                        }
+                    });
+        }
+        return promise;
+    }
+
+    private void fail(long number, Throwable error) {
+        Promise<?> promise = open.remove(number);
+        if (promise != null) {
+            promise.fail(error);
+        }
+    }
+
+    public void close() {
+        closed = true;
+        open.keySet().forEach(number -> fail(number, new IOException("the client was closed")));
+    }
+}

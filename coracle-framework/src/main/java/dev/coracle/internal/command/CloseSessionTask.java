@@ -1,0 +1,51 @@
+package dev.coracle.internal.command;
+
+import dev.coracle.SessionId;
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.request.VoidTask;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.state.Envelope;
+import dev.coracle.node.Reply;
+
+/** Closes a client's session. */
+public record CloseSessionTask(SessionId session) implements VoidTask {
+    @Override
+    public int kind() {
+        return CallKind.CLOSE_SESSION;
+    }
+
+    @Override
+    public boolean isIdempotent() {
+        return true;
+    }
+
+    @Override
+    public boolean hasTryTimeout() {
+        return true;
+    }
+
+    @Override
+    public void write(ByteWriter out) {
+        out.int64(session.index()).int64(session.nonce());
+    }
+
+    public static CloseSessionTask read(ByteReader in) throws MalformedException {
+        CloseSessionTask read = new CloseSessionTask(new SessionId(in.int64("session"), in.int64("nonce")));
+        in.end("end of a session");
+        return read;
+    }
+
+    @Override
+    public void perform(TaskContext local, long deadlineNanos, Reply<Done> reply) {
+        if (local.refusesSessions(reply)) {
+            return;
+        }
+        byte[] command = new Envelope.CloseSession(session).encode();
+        local.node().propose(command, deadlineNanos, Replies.onDone(reply, nothing -> reply.done(Done.DONE)));
+    }
+}

@@ -1,0 +1,50 @@
+package dev.coracle.internal.command;
+
+import dev.coracle.Codec;
+import dev.coracle.internal.application.ApplicationCode;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.request.LeaderTask;
+import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.state.Envelope;
+import dev.coracle.internal.state.LogFormat;
+import org.jspecify.annotations.Nullable;
+
+/** One that replicates a command of the application, and has the state machine's result. */
+public abstract class CommandTask<R extends @Nullable Object> implements LeaderTask<R> {
+    /** The command in its envelope. */
+    public final byte[] data;
+
+    final Codec<R> results;
+
+    CommandTask(byte[] data, Codec<R> results) {
+        this.data = data;
+        this.results = results;
+    }
+
+    @Override
+    public final void write(ByteWriter out) {
+        out.rest(data);
+    }
+
+    @Override
+    public final void writeResult(R result, ByteWriter out) {
+        out.rest(results.encode(result));
+    }
+
+    @Override
+    public final R readResult(ByteReader in) {
+        return results.decode(in.rest());
+    }
+
+    /** The data of an entry that came over the network, if every member will be able to apply it. */
+    public static <C> byte[] checked(byte[] data, LogFormat format, Settings<C, ?, ?> settings)
+            throws MalformedException {
+        if (!(format.decode(data) instanceof Envelope.Command command)) {
+            throw new MalformedException("command", "it must be one of the application");
+        }
+        ApplicationCode.check(command.payload(), settings.commands, settings.commandCheck);
+        return data;
+    }
+}

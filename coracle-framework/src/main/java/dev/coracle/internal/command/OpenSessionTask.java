@@ -1,0 +1,78 @@
+package dev.coracle.internal.command;
+
+import dev.coracle.SessionId;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.request.LeaderTask;
+import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.state.Envelope;
+import dev.coracle.node.Reply;
+import java.util.Objects;
+
+/**
+ * Opens a client's session.
+ *
+ * @param nonce goes into its name
+ */
+public record OpenSessionTask(long nonce) implements LeaderTask<SessionId> {
+    /** Why no session is opened during an upgrade. */
+    private static final String NO_SESSIONS_YET =
+            "the leader was told that there may be members of versions before client sessions (olderMembers), which stop at"
+                    + " the first session: open it when they are gone, and the leader was started without that option";
+
+    @Override
+    public int kind() {
+        return CallKind.OPEN_SESSION;
+    }
+
+    @Override
+    public boolean isIdempotent() {
+        return true; // One that nobody uses expires before those that are used.
+    }
+
+    @Override
+    public boolean hasTryTimeout() {
+        return true;
+    }
+
+    @Override
+    public void write(ByteWriter out) {
+        out.int64(nonce);
+    }
+
+    public static OpenSessionTask read(ByteReader in) throws MalformedException {
+        OpenSessionTask read = new OpenSessionTask(in.int64("nonce"));
+        in.end("request for a session");
+        return read;
+    }
+
+    @Override
+    public void perform(TaskContext local, long deadlineNanos, Reply<SessionId> reply) {
+        if (local.refusesSessions(reply)) {
+            return;
+        }
+        if (local.replica().hasOlderMembers()) {
+            reply.failed(Replies.refused(NO_SESSIONS_YET));
+            return;
+        }
+        byte[] command = new Envelope.OpenSession(nonce).encode();
+        local.node()
+                .propose(
+                        command,
+                        deadlineNanos,
+                        Replies.onDone(reply, id -> reply.done((SessionId) Objects.requireNonNull(id))));
+    }
+
+    @Override
+    public void writeResult(SessionId result, ByteWriter out) {
+        out.int64(result.index()).int64(result.nonce());
+    }
+
+    @Override
+    public SessionId readResult(ByteReader in) throws MalformedException {
+        return new SessionId(in.int64("index"), in.int64("nonce"));
+    }
+}

@@ -1,0 +1,66 @@
+package dev.coracle.internal.command;
+
+import dev.coracle.Applied;
+import dev.coracle.Codec;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.request.LeaderTask;
+import dev.coracle.internal.request.TaskCodec;
+import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import dev.coracle.raft.Check;
+import org.jspecify.annotations.Nullable;
+
+/** Replicates a command, and tells the index of its entry, too. */
+public record ProposeWithIndexTask<R extends @Nullable Object>(byte[] data, Codec<R> results)
+        implements LeaderTask<Applied<R>> {
+    @Override
+    public int kind() {
+        return CallKind.PROPOSE_WITH_INDEX;
+    }
+
+    @Override
+    public boolean isIdempotent() {
+        return false;
+    }
+
+    @Override
+    public void write(ByteWriter out) {
+        out.rest(data);
+    }
+
+    @Override
+    @SuppressWarnings({"unchecked", "NullAway"}) // What the state machine returned for a command of its own.
+    public void perform(TaskContext local, long deadlineNanos, Reply<Applied<R>> reply) {
+        local.propose(data, deadlineNanos, new Reply<@Nullable Object>() {
+            @Override
+            public void done(@Nullable Object result) {
+                throw Check.unreachable("a command is an entry of the log");
+            }
+
+            @Override
+            public void done(@Nullable Object result, long index) {
+                reply.done(new Applied<>(index, (R) result));
+            }
+
+            @Override
+            public void failed(Failure failure) {
+                reply.failed(failure);
+            }
+        });
+    }
+
+    @Override
+    public void writeResult(Applied<R> applied, ByteWriter out) {
+        out.int64(applied.index());
+        TaskCodec.writeResult(applied.result(), results, out);
+    }
+
+    @Override
+    public Applied<R> readResult(ByteReader in) throws MalformedException {
+        return new Applied<>(in.int64("index"), TaskCodec.readResult(in, results));
+    }
+}

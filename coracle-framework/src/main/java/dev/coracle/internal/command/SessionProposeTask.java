@@ -1,0 +1,91 @@
+package dev.coracle.internal.command;
+
+import dev.coracle.Codec;
+import dev.coracle.internal.application.ApplicationCode;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.request.Attempt;
+import dev.coracle.internal.request.SessionReply;
+import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.state.Envelope;
+import dev.coracle.internal.state.Sessions;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import dev.coracle.raft.Check;
+import dev.coracle.raft.RawNode;
+import org.jspecify.annotations.Nullable;
+
+/** Replicates a command of a client's session. */
+public final class SessionProposeTask<R extends @Nullable Object> extends CommandTask<R> {
+    /** @param data the command in its envelope */
+    SessionProposeTask(byte[] data, Codec<R> results) {
+        super(data, results);
+    }
+
+    @Override
+    public int kind() {
+        return CallKind.PROPOSE_IN_SESSION;
+    }
+
+    @Override
+    public boolean isIdempotent() {
+        return true; // This is what sessions are for.
+    }
+
+    @Override
+    public boolean hasTryTimeout() {
+        return true;
+    }
+
+    /** Reads a command that came over the network, and makes sure that every member will be able to. */
+    public static <C, R extends @Nullable Object> SessionProposeTask<R> read(ByteReader in, Settings<C, R, ?> settings)
+            throws MalformedException {
+        byte[] data = in.rest();
+        if (!(Envelope.decode(data) instanceof Envelope.InSession command)) {
+            throw new MalformedException("command", "it must be one of a session");
+        }
+        ApplicationCode.check(command.payload(), settings.commands, settings.commandCheck);
+        return new SessionProposeTask<>(data, settings.results);
+    }
+
+    @Override
+    public void perform(TaskContext local, long deadlineNanos, Reply<R> reply) {
+        if (local.refusesSessions(reply)) {
+            return;
+        }
+        local.propose(data, deadlineNanos, Replies.onDone(reply, outcome -> told(outcome, reply)));
+    }
+
+    @SuppressWarnings({"unchecked", "NullAway"}) // What the state machine returned for a command of its own.
+    private void told(@Nullable Object outcome, Reply<R> reply) {
+        if (outcome instanceof Sessions.Outcome.Applied applied) {
+            reply.done((R) applied.result());
+        } else if (outcome instanceof Sessions.Outcome.Refused refused) {
+            Failure failure = new Failure(refused.kind(), RawNode.NONE, refused.text());
+            // An expired session has no record of the number.
+            if (failure.certainty() == Failure.Certainty.NOT_DONE && failure.kind() != Failure.Kind.SESSION_EXPIRED) {
+                SessionReply.refuse(reply, failure);
+            } else {
+                reply.failed(failure);
+            }
+        } else if (outcome instanceof Sessions.Outcome.Remembered remembered) {
+            decode(remembered.result(), reply instanceof Attempt<R> own ? own.watched() : reply);
+        } else {
+            throw Check.unreachable("an outcome of a command in a session that nobody knows");
+        }
+    }
+
+    private void decode(byte[] remembered, Reply<R> reply) {
+        try {
+            reply.done(ApplicationCode.call(results::decode, remembered));
+        } catch (ApplicationCode.FailedException e) {
+            reply.failed(new Failure(
+                    Failure.Kind.RESULT_GONE,
+                    RawNode.NONE,
+                    "the command was applied, once, and its result cannot be decoded: " + e.getMessage()));
+        }
+    }
+}

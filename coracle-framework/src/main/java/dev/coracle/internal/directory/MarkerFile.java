@@ -1,0 +1,67 @@
+package dev.coracle.internal.directory;
+
+import dev.coracle.node.Disk;
+import dev.coracle.node.StorageException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A fact about a data directory, kept as an empty file named {@code NAME} or {@code NAME.VALUE}. Older versions leave such a
+ * file alone, whereas they would lose a line of the cluster file. A new value is a rename, so it is atomic and needs no
+ * space. The caller serializes changes; reading never blocks.
+ */
+final class MarkerFile {
+    /** Null for a member in memory. */
+    private final @Nullable Disk disk;
+
+    private final Path directory;
+    private final String name;
+    private volatile @Nullable String value;
+
+    MarkerFile(@Nullable Disk disk, Path directory, String name) {
+        this.disk = disk;
+        this.directory = directory;
+        this.name = name;
+    }
+
+    /** Takes the value from a file of the directory, if that file is this mark. */
+    void recognize(String fileName) {
+        if (fileName.equals(name)) {
+            value = "";
+        } else if (fileName.startsWith(name + ".")) {
+            value = fileName.substring(name.length() + 1);
+        }
+    }
+
+    /** Null if the mark is not set; empty if it is set without a value. */
+    @Nullable
+    String value() {
+        return value;
+    }
+
+    /** Sets the mark durably, or removes it if the value is null. */
+    void set(@Nullable String newValue) throws StorageException {
+        String old = value;
+        if (disk != null && !Objects.equals(old, newValue)) {
+            try {
+                if (newValue == null) {
+                    disk.delete(path(old));
+                } else if (old == null) {
+                    disk.open(path(newValue), Disk.Mode.CREATE_OR_TRUNCATE).close();
+                } else {
+                    disk.rename(path(old), path(newValue));
+                }
+                disk.syncDirectory(directory);
+            } catch (IOException e) {
+                throw ClusterFile.failed(newValue == null ? "delete" : "write", path(old), e);
+            }
+        }
+        value = newValue;
+    }
+
+    private Path path(@Nullable String suffix) {
+        return directory.resolve(suffix == null || suffix.isEmpty() ? name : name + "." + suffix);
+    }
+}

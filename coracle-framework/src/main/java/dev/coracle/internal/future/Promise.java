@@ -1,0 +1,315 @@
+package dev.coracle.internal.future;
+
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.util.Objects;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.ForkJoinWorkerThread;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A future whose outcome is visible before its callbacks run. Completing a {@link CompletableFuture} runs its callbacks, which
+ * neither a node's thread nor a thread that only waits or polls may do. So there are two steps: the node's thread <em>publishes</em>
+ * the outcome, which all methods that wait or poll see at once, and {@link CallbackDispatcher} later <em>settles</em> the future. A future
+ * without callbacks is settled by the first thread that looks at it.
+ *
+ * <p>A thread that starts or stops waiting announces that and then looks for an outcome; the node's thread publishes the outcome
+ * and then looks for waiting threads. At least one of them sees the other.
+ */
+public class Promise<T extends @Nullable Object> extends CompletableFuture<T> {
+    private static final VarHandle OUTCOME;
+    private static final VarHandle WAITER;
+    private static final VarHandle OTHERS;
+
+    private static final Object NULL = new Object();
+    private static final long FOREVER = Long.MAX_VALUE;
+
+    static {
+        try {
+            MethodHandles.Lookup lookup = MethodHandles.lookup();
+            OUTCOME = lookup.findVarHandle(Promise.class, "outcome", Object.class);
+            WAITER = lookup.findVarHandle(Promise.class, "waiter", Thread.class);
+            OTHERS = lookup.findVarHandle(Promise.class, "others", CountDownLatch.class);
+        } catch (ReflectiveOperationException e) {
+            throw new ExceptionInInitializerError(e);
+        }
+    }
+
+    private record Failed(Throwable cause) {}
+
+    private final CallbackDispatcher answers;
+
+    /** The value, {@link #NULL} or a {@link Failed}; null until it is published. Set once. */
+    private volatile @Nullable Object outcome;
+
+    /** The first thread that waits, which needs no allocation. It has the future settled when it stops waiting. */
+    private volatile @Nullable Thread waiter;
+
+    /** Releases all other waiting threads. Created by the first of them. */
+    private volatile @Nullable CountDownLatch others;
+
+    /** The promise that was answered before. Belongs to {@link CallbackDispatcher}. */
+    @Nullable
+    Promise<?> before;
+
+    Promise(CallbackDispatcher answers) {
+        this.answers = answers;
+    }
+
+    // ---- completing
+
+    /** Publishes a value. Runs no callback. */
+    public final void answer(T value) {
+        answered(value);
+    }
+
+    /** Publishes a failure. Runs no callback. */
+    public final void fail(Throwable failure) {
+        answered(new Failed(failure));
+    }
+
+    private void answered(@Nullable Object value) {
+        // A waiter that is still registered will see the outcome; one that has left may have missed it.
+        if (set(value) && !wake()) {
+            answers.add(this);
+        }
+    }
+
+    /** Publishes an outcome unless there is one. The caller must settle the future afterwards. */
+    public final boolean publish(@Nullable Object value) {
+        boolean first = set(value);
+        wake();
+        return first;
+    }
+
+    private boolean set(@Nullable Object value) {
+        return OUTCOME.compareAndSet(this, (Object) null, value == null ? NULL : value);
+    }
+
+    /** Wakes all waiting threads, and tells whether the {@link #waiter} was among them. */
+    private boolean wake() {
+        CountDownLatch latch = others;
+        if (latch != null) {
+            latch.countDown();
+        }
+        Thread first = waiter;
+        LockSupport.unpark(first);
+        return first != null;
+    }
+
+    /** Completes the future with its published outcome, and runs its callbacks. */
+    public final void settle() {
+        if (outcome instanceof Failed failed) {
+            super.completeExceptionally(failed.cause);
+        } else {
+            super.complete(value());
+        }
+    }
+
+    /** Has another thread settle the future. */
+    void settleElsewhere() {
+        answers.settle(this);
+    }
+
+    @SuppressWarnings({"unchecked", "NullAway"}) // The value is null only where the type allows it.
+    private T value() {
+        return NULL.equals(outcome) ? null : (T) outcome;
+    }
+
+    @Override
+    public boolean complete(T value) {
+        return completeNow(value);
+    }
+
+    @Override
+    public boolean completeExceptionally(Throwable failure) {
+        return completeNow(new Failed(Objects.requireNonNull(failure)));
+    }
+
+    @Override
+    public boolean cancel(boolean mayInterruptIfRunning) {
+        return completeExceptionally(new CancellationException()) || isCancelled();
+    }
+
+    private boolean completeNow(@Nullable Object value) {
+        boolean first = !super.isDone() && publish(value);
+        if (first) {
+            settle();
+        }
+        return first;
+    }
+
+    // ---- deriving
+
+    /** Called before a callback is added. As with any future that is done, the callback then runs at once. */
+    @Override
+    public <U> CompletableFuture<U> newIncompleteFuture() {
+        if (outcome != null && !super.isDone()) {
+            settle();
+        }
+        return new DerivedFuture<>(answers);
+    }
+
+    @Override
+    public Executor defaultExecutor() {
+        return answers;
+    }
+
+    // ---- polling
+
+    /** Tells whether the outcome is published while callbacks still wait. Settles the future if it has none. */
+    private boolean awaitsCallbacks() {
+        if (outcome == null || super.isDone()) {
+            return false;
+        }
+        if (getNumberOfDependents() > 0) {
+            return true;
+        }
+        settle();
+        return false;
+    }
+
+    /** The published outcome in an ordinary future, which wraps failures as callers expect. */
+    private CompletableFuture<T> published() {
+        return outcome instanceof Failed failed ? failedFuture(failed.cause) : completedFuture(value());
+    }
+
+    @Override
+    public boolean isDone() {
+        return awaitsCallbacks() || super.isDone();
+    }
+
+    @Override
+    public boolean isCompletedExceptionally() {
+        return awaitsCallbacks() ? outcome instanceof Failed : super.isCompletedExceptionally();
+    }
+
+    @Override
+    public boolean isCancelled() {
+        return awaitsCallbacks() ? published().isCancelled() : super.isCancelled();
+    }
+
+    @Override
+    public T getNow(T valueIfAbsent) {
+        return awaitsCallbacks() ? published().join() : super.getNow(valueIfAbsent);
+    }
+
+    /** Overrides the method of Java 19. NB: {@code state()} cannot be overridden, since Java 17 lacks its return type. */
+    public T resultNow() {
+        if (!isDone() || isCompletedExceptionally()) {
+            throw new IllegalStateException("the future has no result");
+        }
+        return join();
+    }
+
+    /** Overrides the method of Java 19. */
+    public Throwable exceptionNow() {
+        if (isCompletedExceptionally() && !isCancelled()) {
+            try {
+                join();
+            } catch (CompletionException e) {
+                return Objects.requireNonNullElse(e.getCause(), e);
+            }
+        }
+        throw new IllegalStateException("the future has not failed");
+    }
+
+    // ---- waiting
+
+    @Override
+    public T join() {
+        boolean interrupted = false;
+        while (!isDone()) {
+            try {
+                await(FOREVER);
+            } catch (InterruptedException e) {
+                interrupted = true;
+            }
+        }
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
+        return awaitsCallbacks() ? published().join() : super.join();
+    }
+
+    @Override
+    public T get() throws InterruptedException, ExecutionException {
+        await(FOREVER);
+        return awaitsCallbacks() ? published().get() : super.get();
+    }
+
+    @Override
+    public T get(long timeout, TimeUnit unit) throws InterruptedException, ExecutionException, TimeoutException {
+        await(Math.max(0, unit.toNanos(timeout)));
+        if (!isDone()) {
+            throw new TimeoutException();
+        }
+        return get();
+    }
+
+    private void await(long nanos) throws InterruptedException {
+        if (isDone()) {
+            return;
+        }
+        answers.beforeWait(this);
+        if (isDone()) {
+            return;
+        }
+        Thread self = Thread.currentThread();
+        if (self instanceof ForkJoinWorkerThread || !WAITER.compareAndSet(this, (Thread) null, self)) {
+            awaitAmongOthers(nanos);
+            return;
+        }
+        try {
+            park(nanos);
+        } finally {
+            waiter = null;
+            if (awaitsCallbacks()) {
+                settleElsewhere();
+            }
+        }
+    }
+
+    private void park(long nanos) throws InterruptedException {
+        long beginNanos = nanos == FOREVER ? 0 : System.nanoTime();
+        long leftNanos = nanos;
+        while (outcome == null && leftNanos > 0) {
+            if (nanos == FOREVER) {
+                LockSupport.park(this);
+            } else {
+                LockSupport.parkNanos(this, leftNanos);
+                leftNanos = nanos - (System.nanoTime() - beginNanos);
+            }
+            if (Thread.interrupted()) {
+                throw new InterruptedException();
+            }
+        }
+    }
+
+    /** Waits in a way that lets a fork-join pool replace the thread meanwhile. */
+    private void awaitAmongOthers(long nanos) throws InterruptedException {
+        OTHERS.compareAndSet(this, (CountDownLatch) null, new CountDownLatch(1));
+        CountDownLatch latch = Objects.requireNonNull(others);
+        ForkJoinPool.managedBlock(new ForkJoinPool.ManagedBlocker() {
+            @Override
+            public boolean isReleasable() {
+                return outcome != null;
+            }
+
+            @Override
+            public boolean block() throws InterruptedException {
+                var unused = latch.await(nanos, TimeUnit.NANOSECONDS);
+                return true;
+            }
+        });
+    }
+}

@@ -1,0 +1,166 @@
+package dev.coracle.internal.identity;
+
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.local.Contacts;
+import dev.coracle.internal.local.Lifecycle;
+import dev.coracle.internal.rpc.Identity;
+import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.state.MemberTable;
+import dev.coracle.internal.state.Replica;
+import dev.coracle.internal.tls.CertificateRoles;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.RawNode;
+import dev.coracle.transport.grpc.Admission;
+import dev.coracle.transport.grpc.CallHandler;
+import dev.coracle.transport.grpc.Connection;
+import dev.coracle.transport.grpc.Handshake;
+import dev.coracle.transport.grpc.RefusalCode;
+import dev.coracle.transport.grpc.Verdict;
+
+/** Decides which nodes and clients may talk to this member. */
+public final class PeerAdmission implements Admission {
+
+    private final long id;
+    private final Settings<?, ?, ?> settings;
+    private final Replica<?, ?> replica;
+    private final DataDirectory directory;
+    private final Contacts contacts;
+    private final CopyCheck copies;
+    private final Lifecycle lifecycle;
+
+    public PeerAdmission(
+            long id,
+            Settings<?, ?, ?> settings,
+            Replica<?, ?> replica,
+            DataDirectory directory,
+            Contacts contacts,
+            CopyCheck copies,
+            Lifecycle lifecycle) {
+        this.id = id;
+        this.settings = settings;
+        this.replica = replica;
+        this.directory = directory;
+        this.contacts = contacts;
+        this.copies = copies;
+        this.lifecycle = lifecycle;
+    }
+
+    @Override
+    public String clusterName() {
+        return settings.clusterName;
+    }
+
+    @Override
+    public Verdict admit(Handshake handshake, Connection connection) {
+        Verdict verdict = identify(handshake.node(), handshake.address(), connection);
+        if (verdict.isAccepted()) {
+            verdict = verdict(handshake.node(), handshake.incarnation());
+        }
+        if (verdict.isAccepted()) {
+            verdict = copies.admit(handshake);
+        }
+        if (verdict.isAccepted()) {
+            learnAddress(handshake);
+        }
+        return verdict;
+    }
+
+    /**
+     * Notes where a node listens that talks to this one. A node that is behind does not know the leader yet, or not its new
+     * address, and could not answer it.
+     */
+    private void learnAddress(Handshake handshake) {
+        String address = handshake.address();
+        MemberTable.Known known = replica.membership().table().member(handshake.node());
+        boolean sameDirectory =
+                known == null || known.incarnation() == 0 || known.incarnation() == handshake.incarnation();
+        if (sameDirectory && !address.isEmpty()) {
+            contacts.learnFromMember(handshake.node(), address);
+        }
+    }
+
+    @Override
+    public Verdict admitReceiver(long other, long incarnation) {
+        return verdict(other, incarnation);
+    }
+
+    @Override
+    public Verdict admitCall(long from, int kind, Connection connection) {
+        if (!settings.certificateRoles) {
+            return Verdict.ACCEPTED;
+        }
+        Verdict verdict = CertificateRoles.of(connection).mayCall(kind);
+        return verdict.isAccepted() && from != RawNode.NONE ? identify(from, "", connection) : verdict;
+    }
+
+    @Override
+    public Verdict admitCall(long from, Connection connection) {
+        if (!settings.certificateRoles) {
+            return Verdict.ACCEPTED;
+        }
+        return from == RawNode.NONE ? CertificateRoles.of(connection).mayAdminister() : identify(from, "", connection);
+    }
+
+    /**
+     * Compares a node's certificate with what is known of the node.
+     *
+     * @param address where it says that it listens, which counts for one that is no member yet
+     */
+    private Verdict identify(long other, String address, Connection connection) {
+        if (!settings.certificateRoles) {
+            return Verdict.ACCEPTED;
+        }
+        MemberTable.Known known = replica.membership().table().member(other);
+        return CertificateRoles.of(connection)
+                .maySpeakAs(other, known == null || known.address().isEmpty() ? address : known.address());
+    }
+
+    private Verdict verdict(long other, long incarnation) {
+        MemberTable table = replica.membership().table();
+        if (table.removed().contains(other)) {
+            return Verdict.refused(RefusalCode.REMOVED, Ids.nameOf(other) + " was removed from the cluster");
+        }
+        String refusal = Identity.refusal(other, knownIncarnation(table, other), incarnation);
+        return refusal == null ? Verdict.ACCEPTED : Verdict.refused(RefusalCode.INCARNATION, refusal);
+    }
+
+    private long knownIncarnation(MemberTable table, long other) {
+        MemberTable.Known known = table.member(other);
+        if (known != null && known.incarnation() != 0) {
+            return known.incarnation();
+        }
+        return directory.member().confirmed().getOrDefault(other, 0L);
+    }
+
+    /** Promises, on disk first, to accept a node's id with this directory only. */
+    public void confirm(Identity other, CallHandler.Responder responder) {
+        ClusterFile file = directory.member();
+        MemberTable table = replica.membership().table();
+        boolean first = file.firstMembers().stream().anyMatch(known -> known.id() == other.id());
+        String refusal = Identity.refusal(other.id(), knownIncarnation(table, other.id()), other.incarnation());
+        if (other.clusterId() != file.clusterId()) {
+            refusal = "it belongs to another cluster, or was started with another list of members";
+        } else if (other.id() == id) {
+            refusal = Ids.nameOf(id) + " listens here; two nodes have the same id";
+        } else if (table.removed().contains(other.id())) {
+            refusal = Ids.nameOf(other.id())
+                    + " was removed from the cluster; let it join as a new node, with an empty"
+                    + " directory and join instead of members";
+        } else if (!first && table.member(other.id()) == null) {
+            refusal = Ids.nameOf(other.id()) + " is none of the members";
+        }
+        if (refusal != null) {
+            responder.refuse(refusal);
+            return;
+        }
+        try {
+            directory.change(known -> known.withConfirmed(other.id(), other.incarnation()));
+            responder.answer(new byte[0]);
+        } catch (StorageException e) {
+            responder.unknown(String.valueOf(e.getMessage()));
+            lifecycle.fail(e);
+        }
+    }
+}

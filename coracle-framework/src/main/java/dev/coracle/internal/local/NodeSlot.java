@@ -1,0 +1,89 @@
+package dev.coracle.internal.local;
+
+import dev.coracle.StopReason;
+import dev.coracle.node.Failure;
+import dev.coracle.node.RaftNode;
+import dev.coracle.node.Reply;
+import dev.coracle.raft.RawNode;
+import org.jspecify.annotations.Nullable;
+
+/** Holds a member's {@link RaftNode}, which may start long after the member answers calls. Any thread may call. */
+public final class NodeSlot {
+
+    private final long id;
+    private final Lifecycle lifecycle;
+
+    private volatile @Nullable RaftNode node;
+
+    /** What the log said of the commit index when it was opened. */
+    private volatile long recoveredCommit;
+
+    public NodeSlot(long id, Lifecycle lifecycle) {
+        this.id = id;
+        this.lifecycle = lifecycle;
+    }
+
+    public long id() {
+        return id;
+    }
+
+    public void set(RaftNode started) {
+        recoveredCommit = started.view().commit();
+        node = started;
+    }
+
+    /** The node; null until it has started. */
+    public @Nullable RaftNode get() {
+        return node;
+    }
+
+    public boolean hasStopped() {
+        return lifecycle.hasStopped();
+    }
+
+    /** Why nothing can be done yet, or any more. */
+    public Failure notRunning() {
+        StopReason why = lifecycle.stopReason();
+        return why != null
+                ? new Failure(Failure.Kind.STOPPED, RawNode.NONE, "the node has stopped: " + why.text())
+                : new Failure(
+                        Failure.Kind.NO_LEADER,
+                        RawNode.NONE,
+                        "the node waits for the other first members to confirm that its id is new");
+    }
+
+    /** The cause of the stop, if the member has failed. */
+    public @Nullable Throwable failure() {
+        StopReason why = lifecycle.stopReason();
+        RaftNode running = node;
+        return why != null ? why.cause() : running == null ? null : running.failure();
+    }
+
+    /** Who leads, as far as is known; {@link RawNode#NONE} if nobody is. */
+    public long leader() {
+        RaftNode running = node;
+        return running == null || hasStopped() ? RawNode.NONE : running.view().leader();
+    }
+
+    /** The term, as far as this node knows. */
+    public long term() {
+        RaftNode running = node;
+        return running == null ? 0 : running.view().term();
+    }
+
+    /** Tells whether all is applied that was known to be committed when the log was opened. */
+    public boolean hasReplayed() {
+        RaftNode running = node;
+        return running != null && running.view().applied() >= recoveredCommit;
+    }
+
+    /** Reads this member's state once it has applied an index. */
+    public void readAt(long index, long deadlineNanos, Reply<Long> reply) {
+        RaftNode running = node;
+        if (running == null) {
+            reply.failed(notRunning());
+        } else {
+            running.readAt(index, deadlineNanos, reply);
+        }
+    }
+}

@@ -1,0 +1,445 @@
+package dev.coracle.internal.member;
+
+import dev.coracle.Member;
+import dev.coracle.Network;
+import dev.coracle.StartException;
+import dev.coracle.StateMachine;
+import dev.coracle.StopReason;
+import dev.coracle.World;
+import dev.coracle.codec.Dialect;
+import dev.coracle.internal.application.MachineUse;
+import dev.coracle.internal.backup.BackupSender;
+import dev.coracle.internal.backup.BackupSource;
+import dev.coracle.internal.backup.SnapshotTaker;
+import dev.coracle.internal.command.CommandSender;
+import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.directory.Stores;
+import dev.coracle.internal.identity.CopyCheck;
+import dev.coracle.internal.identity.FounderCheck;
+import dev.coracle.internal.identity.PeerAdmission;
+import dev.coracle.internal.local.Contacts;
+import dev.coracle.internal.local.Endpoint;
+import dev.coracle.internal.local.Lifecycle;
+import dev.coracle.internal.local.MemberView;
+import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.membership.Announcer;
+import dev.coracle.internal.membership.Departure;
+import dev.coracle.internal.membership.LeaderSearch;
+import dev.coracle.internal.membership.Leadership;
+import dev.coracle.internal.membership.MembershipProtocol;
+import dev.coracle.internal.membership.MembershipRecorder;
+import dev.coracle.internal.membership.NativeLeaderRules;
+import dev.coracle.internal.membership.NativeMembership;
+import dev.coracle.internal.membership.Promotion;
+import dev.coracle.internal.raftify.AddressDiscovery;
+import dev.coracle.internal.raftify.RaftifyFormat;
+import dev.coracle.internal.raftify.RaftifyForwarder;
+import dev.coracle.internal.raftify.RaftifyLeaderRules;
+import dev.coracle.internal.raftify.RaftifyMembership;
+import dev.coracle.internal.raftify.RaftifyService;
+import dev.coracle.internal.raftify.RemovalDetector;
+import dev.coracle.internal.read.Reads;
+import dev.coracle.internal.request.ForeignLeaders;
+import dev.coracle.internal.request.LeaderRules;
+import dev.coracle.internal.request.MemberRoute;
+import dev.coracle.internal.request.PendingRequests;
+import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.state.LogFormat;
+import dev.coracle.internal.state.MemberTable;
+import dev.coracle.internal.state.NativeFormat;
+import dev.coracle.internal.state.Replica;
+import dev.coracle.internal.status.ActivityCounters;
+import dev.coracle.internal.status.LocalStatus;
+import dev.coracle.internal.status.ReportCollector;
+import dev.coracle.node.RaftNode;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.RaftObserver;
+import dev.coracle.raft.RandomSource;
+import java.io.IOException;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
+
+/** Assembles, starts and stops one member. The parts get their collaborators here, and do not know the engine. */
+public final class Engine<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
+    private final Settings<C, R, S> settings;
+    private final World world;
+    private final MemberResources resources;
+    private final DataDirectory directory;
+    private final Lifecycle lifecycle;
+    private final World.Worker worker;
+    private final RequestTimer timer;
+    private final Timing timing;
+    private final Stores stores;
+
+    private final Endpoint network = new Endpoint();
+    private final ActivityCounters counters = new ActivityCounters();
+    private final MachineUse<C, R> machine;
+    private final Contacts contacts;
+    private final LeaderRules leaderRules;
+    private final MemberRoute route;
+    private final MembershipRecorder recorder;
+    private final MembershipProtocol protocol;
+    private final FounderCheck secondCluster;
+
+    private final PendingRequests requests;
+    private final CommandSender<C, R> commands;
+    private final Reads<S> reads;
+    private final NodeSlot node;
+    private final MemberView view;
+    private final LocalStatus status;
+    private final ReportCollector reports;
+    private final Leadership leadership;
+    private final Departure departure;
+    private final SnapshotTaker snapshots;
+    private final BackupSource backups;
+    private final Replica<C, R> replica;
+
+    /** Starts a member; see {@link MemberStart#start} for when this returns. */
+    public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> Engine<C, R, S> start(
+            Settings<C, R, S> settings, World world) throws StartException, StorageException {
+        MemberResources resources = new MemberResources(settings, world);
+        boolean started = false;
+        try {
+            long deadlineNanos = world.clock().nanoTime() + settings.startTimeoutNanos();
+            ClusterFile file =
+                    new DirectorySetup(settings, world, resources.worker, resources.directory).prepare(deadlineNanos);
+            RandomSource backoff = new SplittableRandom(world.random().nextLong())::nextInt;
+            long startNonce = world.random().nextLong();
+            Engine<C, R, S> engine = new Engine<>(settings, world, resources, file);
+            engine.run(backoff, startNonce, deadlineNanos);
+            started = true;
+            return engine;
+        } finally {
+            if (!started) {
+                resources.close("it did not start");
+            }
+        }
+    }
+
+    private Engine(Settings<C, R, S> settings, World world, MemberResources resources, ClusterFile file)
+            throws StorageException {
+        this.settings = settings;
+        this.world = world;
+        this.resources = resources;
+        directory = resources.directory;
+        lifecycle = resources.lifecycle;
+        worker = resources.worker;
+        timer = resources.timer;
+        timing = resources.timing;
+        stores = Stores.open(settings, world, directory);
+
+        long firstSequence = world.random().nextLong();
+        RaftifyFormat raftify = file.dialect() == Dialect.RAFT_RS ? new RaftifyFormat(firstSequence) : null;
+        node = new NodeSlot(file.id(), lifecycle);
+        machine = new MachineUse<>(settings.machine, settings.applied);
+        replica = newReplica(raftify == null ? NativeFormat.INSTANCE : raftify);
+        LongFunction<@Nullable String> hints =
+                id -> raftify == null ? file().peers().get(id) : raftify.addressOf(id);
+        contacts = new Contacts(node, replica, directory, hints, network, worker, timing);
+        view = new MemberView(node, replica, directory, contacts);
+
+        RaftifyForwarder forwarder = raftify == null
+                ? null
+                : new RaftifyForwarder(node, replica, directory, contacts, raftify, network, timer, timing);
+        leaderRules = raftify == null ? new NativeLeaderRules() : new RaftifyLeaderRules();
+        route = new MemberRoute(
+                node, this::context, forwarder == null ? ForeignLeaders.NONE : forwarder, timer, timing);
+        requests = new PendingRequests(
+                new MemberOrigin(route, resources.callbacks, node, view, counters),
+                settings.maxPendingBytes,
+                settings.requestTimeout);
+        commands = newCommands();
+        reads = new Reads<>(settings.machine, node, requests, view, network, timer, timing);
+
+        leadership = new Leadership(node, replica, this::context, world.threads(), timing);
+        departure = new Departure(file.id(), directory, lifecycle, route, worker, timer, timing);
+        recorder = new MembershipRecorder(node, replica, directory, contacts, lifecycle, worker, timing);
+        protocol = raftify == null || forwarder == null ? nativeProtocol() : raftifyProtocol(raftify, forwarder);
+        secondCluster = new FounderCheck(
+                settings, directory, world.clock(), worker, node::hasReplayed, this::wasAlwaysAlone, lifecycle::stop);
+
+        status = new LocalStatus(
+                node, view, directory, counters, List.of(secondCluster::warnings, protocol::warnings), timing);
+        reports = new ReportCollector(status, network, worker, timer, timing);
+        snapshots =
+                new SnapshotTaker(this::context, view::members, route, settings.requestTimeout, timing.electionNanos());
+        backups = new BackupSource(
+                snapshots, stores::openSnapshot, directory::member, world.clock(), resources.backupWorker);
+    }
+
+    private Replica<C, R> newReplica(LogFormat format) {
+        Function<? super S, String> stateText = settings.snapshotFormatter;
+        return new Replica<>(
+                machine,
+                settings.commands,
+                settings.results,
+                settings.formatter,
+                stateText == null ? null : () -> stateText.apply(settings.machine),
+                format,
+                settings.olderMembers);
+    }
+
+    private CommandSender<C, R> newCommands() {
+        // The log index tells the sessions of one cluster apart, so this number only has to differ between clusters.
+        // A new cluster that begins with this directory keeps the incarnation.
+        long nonce = file().incarnation() ^ file().clusterId();
+        return new CommandSender<>(
+                new CommandSender.Options<>(
+                        settings.commands,
+                        settings.results,
+                        settings.commandCheck,
+                        replica.format(),
+                        () -> nonce,
+                        settings.maxEntryBytes,
+                        settings::name),
+                requests);
+    }
+
+    private MembershipProtocol nativeProtocol() {
+        return new NativeMembership(
+                replica,
+                directory,
+                new Announcer(node, replica, directory, view, route, network, worker, timing),
+                newPromotion(0),
+                new LeaderSearch(
+                        node,
+                        replica,
+                        directory,
+                        contacts,
+                        view,
+                        departure,
+                        network,
+                        worker,
+                        timing,
+                        settings.namedAddresses()),
+                departure,
+                settings.learner);
+    }
+
+    private MembershipProtocol raftifyProtocol(RaftifyFormat format, RaftifyForwarder forwarder) {
+        // The join request asks for the vote. The member asks again only if that request ended half-way.
+        Promotion promotion = newPromotion(timing.requestNanos());
+        return new RaftifyMembership(
+                node,
+                replica,
+                directory,
+                promotion,
+                departure,
+                recorder,
+                new AddressDiscovery(node, replica, directory, contacts, view, format, network, worker, timing),
+                new RemovalDetector(node, replica, contacts, departure, worker, network, timing.electionNanos()),
+                forwarder,
+                network,
+                worker,
+                timing,
+                format);
+    }
+
+    private Promotion newPromotion(long delayNanos) {
+        return new Promotion(node, replica, route, lifecycle, worker, timing, directory, delayNanos);
+    }
+
+    /** What tasks work with; null until the node runs. */
+    private @Nullable TaskContext context() {
+        RaftNode running = node.get();
+        return running == null
+                ? null
+                : new TaskContext(
+                        running,
+                        replica,
+                        leaderRules,
+                        file(),
+                        network,
+                        contacts,
+                        world.clock(),
+                        timer,
+                        timing.electionNanos());
+    }
+
+    private boolean wasAlwaysAlone() {
+        MemberTable table = replica.membership().table();
+        return table.members().size() <= 1 && table.removed().isEmpty();
+    }
+
+    private void run(RandomSource backoff, long startNonce, long deadlineNanos)
+            throws StartException, StorageException {
+        ListenerNotifier listeners = resources.listeners;
+        listeners.watch(view);
+        RaftObserver observer = new LeaderObserver(node, counters, protocol, route, listeners, worker, world.clock());
+        NodeRunner runner = new NodeRunner(
+                settings, world, directory, stores, replica, machine, network, node, lifecycle, protocol, observer);
+        BackupSender sender = new BackupSender(backups, world.clock(), resources.backupWorker);
+        resources.closeAtStop(
+                node.id(),
+                List.of(
+                        runner::closeAgents,
+                        network,
+                        runner::closeLog,
+                        route::stopParked,
+                        worker,
+                        sender,
+                        runner::releaseMachine));
+
+        Network bound = bind(file(), sender, backoff);
+        network.set(bound);
+        ClusterFile file = directory.change(known -> known.withAddress(advertisedAddress(known, bound)));
+        bound.advertise(file.address());
+        bound.tellStarts(directory.noteStart(startNonce));
+
+        replica.begin(
+                protocol.firstMembership(file),
+                new MembershipObserver(node.id(), contacts, network, protocol, recorder, listeners)::onMembership);
+        new MemberStart(
+                        runner,
+                        node,
+                        replica,
+                        machine,
+                        view,
+                        protocol,
+                        recorder.membershipApplied(),
+                        lifecycle,
+                        network,
+                        worker,
+                        timing,
+                        world.threads(),
+                        directory)
+                .start(settings.namedAddresses(), deadlineNanos);
+    }
+
+    /** Opens the port. Calls are answered from now on. */
+    private Network bind(ClusterFile file, BackupSender sender, RandomSource backoff) throws StartException {
+        CopyCheck copies = new CopyCheck(contacts, directory, lifecycle, worker, timing);
+        PeerAdmission admission =
+                new PeerAdmission(file.id(), settings, replica, directory, contacts, copies, lifecycle);
+        TaskHandler<C, R> tasks = new TaskHandler<>(settings, replica.format(), node, this::context, route);
+        World.Binding binding = new World.Binding(
+                file.id(),
+                file.clusterId(),
+                file.incarnation(),
+                file.dialect(),
+                settings.raftAddress,
+                stores.snapshots(),
+                settings.maxSnapshotTransfers,
+                settings.snapshotBytesPerSecond,
+                backoff,
+                admission,
+                new PeerObserver(replica, contacts, copies, secondCluster, departure, lifecycle, worker),
+                new CallDispatcher(
+                        node,
+                        view,
+                        tasks,
+                        admission,
+                        status,
+                        snapshots,
+                        sender,
+                        worker,
+                        timing,
+                        settings.replaces,
+                        directory),
+                new RaftifyService<>(node, replica, view, route, protocol, status, snapshots, worker, settings),
+                settings.serverCredentials,
+                settings.channelCredentials);
+        try {
+            return world.networks().bind(binding);
+        } catch (IOException e) {
+            throw new StartException(
+                    StartException.Kind.ADDRESS,
+                    settings.name("raftAddress") + ": " + e.getMessage()
+                            + ". It must be an address of this machine, with a port on which nothing else listens",
+                    e);
+        }
+    }
+
+    private String advertisedAddress(ClusterFile file, Network bound) {
+        if (settings.advertiseAddress != null) {
+            return settings.advertiseAddress;
+        }
+        if (settings.mode instanceof Settings.Mode.Listed listed) {
+            // The list that all members share gives the address, whatever this member listens on.
+            for (Member member : listed.members()) {
+                if (member.id() == file.id()) {
+                    return member.address();
+                }
+            }
+        }
+        return bound.boundAddress();
+    }
+
+    /** Hands leadership over, stops the member, and waits until it is down. */
+    public void close() {
+        leadership.handOver();
+        resources.close("it was closed");
+    }
+
+    public void awaitStopped() {
+        resources.awaitStopped();
+    }
+
+    public CompletableFuture<StopReason> stopped() {
+        return resources.stoppedForApplication;
+    }
+
+    public ClusterFile file() {
+        return directory.member();
+    }
+
+    public PendingRequests requests() {
+        return requests;
+    }
+
+    public CommandSender<C, R> commands() {
+        return commands;
+    }
+
+    public Reads<S> reads() {
+        return reads;
+    }
+
+    public NodeSlot node() {
+        return node;
+    }
+
+    public MemberView view() {
+        return view;
+    }
+
+    public LocalStatus status() {
+        return status;
+    }
+
+    public ReportCollector reports() {
+        return reports;
+    }
+
+    public Leadership leadership() {
+        return leadership;
+    }
+
+    public Departure departure() {
+        return departure;
+    }
+
+    public SnapshotTaker snapshots() {
+        return snapshots;
+    }
+
+    public BackupSource backups() {
+        return backups;
+    }
+
+    public Replica<C, R> replica() {
+        return replica;
+    }
+
+    MemberResources resources() {
+        return resources;
+    }
+}

@@ -1,0 +1,41 @@
+package dev.coracle.internal.member;
+
+import dev.coracle.Member;
+import dev.coracle.RaftException;
+import dev.coracle.internal.future.CallbackDispatcher;
+import dev.coracle.internal.future.Promise;
+import dev.coracle.internal.local.MemberView;
+import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.request.RequestOrigin;
+import dev.coracle.internal.request.Route;
+import dev.coracle.internal.status.ActivityCounters;
+import org.jspecify.annotations.Nullable;
+
+/** A member as the origin of its application's requests. */
+record MemberOrigin(Route route, CallbackDispatcher answers, NodeSlot node, MemberView view, ActivityCounters counters)
+        implements RequestOrigin {
+    @Override
+    public <T extends @Nullable Object> Promise<T> newPromise() {
+        return answers.newPromise();
+    }
+
+    @Override
+    public @Nullable Member leader(long told) {
+        return view.leader(told);
+    }
+
+    @Override
+    public @Nullable Throwable failure() {
+        return node.failure();
+    }
+
+    @Override
+    public void commandFailed(RaftException.Kind kind) {
+        counters.commandFailed(kind);
+    }
+
+    @Override
+    public void readFailed() {
+        counters.readFailed();
+    }
+}

@@ -1,0 +1,149 @@
+package dev.coracle.internal.member;
+
+import dev.coracle.StartException;
+import dev.coracle.World;
+import dev.coracle.internal.application.MachineUse;
+import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.directory.Stores;
+import dev.coracle.internal.local.Endpoint;
+import dev.coracle.internal.local.Lifecycle;
+import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.membership.MembershipProtocol;
+import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.state.Replica;
+import dev.coracle.node.LogStore;
+import dev.coracle.node.NodeConfig;
+import dev.coracle.node.RaftNode;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.RaftObserver;
+import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
+
+/** Configures and runs a member's {@link RaftNode}, and closes its threads and its log. */
+final class NodeRunner {
+
+    private final Settings<?, ?, ?> settings;
+    private final World world;
+    private final DataDirectory directory;
+    private final Stores stores;
+    private final Replica<?, ?> replica;
+    private final MachineUse<?, ?> machine;
+    private final Endpoint network;
+    private final NodeSlot node;
+    private final Lifecycle lifecycle;
+    private final MembershipProtocol protocol;
+    private final RaftObserver observer;
+
+    // Guarded by this.
+    private @Nullable LogStore log;
+    private @Nullable AutoCloseable agents;
+    private boolean usesMachine;
+
+    NodeRunner(
+            Settings<?, ?, ?> settings,
+            World world,
+            DataDirectory directory,
+            Stores stores,
+            Replica<?, ?> replica,
+            MachineUse<?, ?> machine,
+            Endpoint network,
+            NodeSlot node,
+            Lifecycle lifecycle,
+            MembershipProtocol protocol,
+            RaftObserver observer) {
+        this.settings = settings;
+        this.world = world;
+        this.directory = directory;
+        this.stores = stores;
+        this.replica = replica;
+        this.machine = machine;
+        this.network = network;
+        this.node = node;
+        this.lifecycle = lifecycle;
+        this.protocol = protocol;
+        this.observer = observer;
+    }
+
+    /** Opens the log and lets the node run. Called by one thread, once. */
+    synchronized void run() throws StorageException, StartException {
+        NodeConfig config = config(directory.member());
+        if (lifecycle.hasStopped()) {
+            throw new StartException(StartException.Kind.REFUSED, "the node was closed while it started");
+        }
+        LogStore opened = stores.log().open();
+        log = opened;
+        RaftNode started = new RaftNode(
+                config,
+                opened,
+                stores.snapshots(),
+                network.transport(),
+                replica,
+                new SplittableRandom(world.random().nextLong())::nextInt,
+                replica.format().changes());
+        started.onFailure(lifecycle::fail);
+        machine.begin(started.view().applied() > 0);
+        usesMachine = true;
+        ClusterFile file = directory.member();
+        if (file.state() == ClusterFile.State.NEW) {
+            // From here on the node may vote, so that an empty log must never be taken for a new one again.
+            directory.change(known ->
+                    known.withState(known.isFirstMember() ? ClusterFile.State.MEMBER : ClusterFile.State.JOINING));
+        }
+        file.peers().forEach(network::setPeer);
+        node.set(started);
+        network.transport().start(started.inbound());
+        agents = world.threads().run(started, config, world.clock(), lifecycle::fail);
+    }
+
+    private NodeConfig config(ClusterFile file) {
+        NodeConfig.Builder builder = NodeConfig.builder();
+        protocol.configure(builder, file);
+        if (settings.dataDirectory == null) {
+            // Snapshots bound a log in memory, and cost no disk.
+            builder.snapshotGrowthPercent(0);
+        }
+        if (settings.snapshotEntries > 0) {
+            builder.snapshotEntries(settings.snapshotEntries);
+        }
+        if (settings.snapshotBytesGiven) {
+            builder.snapshotBytes(settings.snapshotBytes);
+        }
+        return builder.id(file.id())
+                .priority(settings.priority)
+                .tickNanos(settings.tickInterval.toNanos())
+                .electionTicks(settings.electionTicks)
+                .heartbeatTicks(settings.heartbeatTicks)
+                .snapshotIntervalNanos(settings.snapshotInterval.toNanos())
+                .catchUpEntries(settings.catchUpEntries)
+                // The framework's own commands are small, and must fit, too.
+                .maxProposalBytes(Math.max(settings.maxEntryBytes, 4_096)
+                        + replica.format().overheadBytes())
+                .maxPendingBytes(settings.maxPendingBytes)
+                .clock(world.clock())
+                .observer(observer)
+                .storageObserver(settings.storageObserver, world.clock())
+                .build();
+    }
+
+    /** Ends the node's threads. Waits for a {@link #run} in progress, and a later one is refused. */
+    synchronized void closeAgents() throws Exception {
+        if (agents != null) {
+            agents.close();
+        }
+    }
+
+    synchronized void closeLog() throws StorageException {
+        if (log != null) {
+            log.close();
+        }
+    }
+
+    /** Lets another member use the state machine, unless a thread hangs in it. */
+    synchronized void releaseMachine() {
+        if (usesMachine) {
+            RaftNode ended = node.get();
+            machine.end(ended != null && ended.hasAbandonedStateMachine());
+        }
+    }
+}

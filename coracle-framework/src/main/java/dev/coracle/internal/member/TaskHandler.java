@@ -1,0 +1,133 @@
+package dev.coracle.internal.member;
+
+import dev.coracle.CommandRefusedException;
+import dev.coracle.QueryableStateMachine;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.command.CloseSessionTask;
+import dev.coracle.internal.command.CommandTask;
+import dev.coracle.internal.command.OpenSessionTask;
+import dev.coracle.internal.command.ProposeTask;
+import dev.coracle.internal.command.ProposeWithIndexTask;
+import dev.coracle.internal.command.QueryTask;
+import dev.coracle.internal.command.SessionProposeTask;
+import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.membership.AnnounceTask;
+import dev.coracle.internal.membership.ChangeMembersTask;
+import dev.coracle.internal.membership.JoinTask;
+import dev.coracle.internal.membership.LeaveJointTask;
+import dev.coracle.internal.membership.RemoveTask;
+import dev.coracle.internal.membership.ReserveIdTask;
+import dev.coracle.internal.membership.RoleChangeTask;
+import dev.coracle.internal.membership.TransferTask;
+import dev.coracle.internal.request.LeaderTask;
+import dev.coracle.internal.request.MemberRoute;
+import dev.coracle.internal.request.SessionReply;
+import dev.coracle.internal.request.TaskCodec;
+import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.state.LogFormat;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import dev.coracle.transport.grpc.CallHandler.Responder;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Handles the tasks that other members and clients send: performs them if this member leads, or relays them. */
+final class TaskHandler<C, R extends @Nullable Object> {
+    /** How long a request may take. */
+    static final long MAX_NANOS = TimeUnit.HOURS.toNanos(1);
+
+    private final Settings<C, R, ?> settings;
+    private final LogFormat format;
+    private final NodeSlot node;
+    private final Supplier<@Nullable TaskContext> context;
+    private final MemberRoute route;
+
+    TaskHandler(
+            Settings<C, R, ?> settings,
+            LogFormat format,
+            NodeSlot node,
+            Supplier<@Nullable TaskContext> context,
+            MemberRoute route) {
+        this.settings = settings;
+        this.format = format;
+        this.node = node;
+        this.context = context;
+        this.route = route;
+    }
+
+    void handle(long from, int kind, ByteReader in, Responder responder) throws MalformedException {
+        perform(TaskCodec.Head.read(in), task(from, kind, in), responder);
+    }
+
+    private LeaderTask<?> task(long from, int kind, ByteReader in) throws MalformedException {
+        return switch (kind) {
+            case CallKind.JOIN_TICKET -> ReserveIdTask.read(in);
+            case CallKind.JOIN -> JoinTask.read(in);
+            case CallKind.PROPOSE -> ProposeTask.read(in, format, settings);
+            case CallKind.PROPOSE_WITH_INDEX ->
+                new ProposeWithIndexTask<>(CommandTask.checked(in.rest(), format, settings), settings.results);
+            case CallKind.QUERY -> new QueryTask<>(in.rest(), settings.results, this::answer);
+            case CallKind.ANNOUNCE -> AnnounceTask.read(in);
+            case CallKind.REMOVE -> RemoveTask.read(in);
+            case CallKind.LEAVE_JOINT -> new LeaveJointTask();
+            case CallKind.TRANSFER -> TransferTask.read(in);
+            case CallKind.CHANGE_MEMBERS -> ChangeMembersTask.read(in, from);
+            case CallKind.CHANGE_ROLES -> RoleChangeTask.read(in);
+            case CallKind.OPEN_SESSION -> OpenSessionTask.read(in);
+            case CallKind.PROPOSE_IN_SESSION -> SessionProposeTask.read(in, settings);
+            case CallKind.CLOSE_SESSION -> CloseSessionTask.read(in);
+            default -> throw new MalformedException("kind", kind + " is not known here");
+        };
+    }
+
+    /** Has the state machine answer a question. The applier's. */
+    private R answer(byte[] query) {
+        if (settings.machine instanceof QueryableStateMachine<C, R> queryable) {
+            return queryable.query(settings.commands.decode(query));
+        }
+        throw new CommandRefusedException("the state machine answers no questions of clients: let "
+                + settings.machine.getClass().getName() + " implement QueryableStateMachine");
+    }
+
+    private <T extends @Nullable Object> void perform(TaskCodec.Head head, LeaderTask<T> task, Responder responder) {
+        long deadlineNanos = route.nanoTime() + Math.min(head.leftNanos(), MAX_NANOS);
+        Reply<T> reply = new SessionReply<>() {
+            @Override
+            public void done(T result) {
+                byte[] answer = TaskCodec.result(task, result);
+                if (task.kind() == CallKind.QUERY) {
+                    responder.answerOrRepeat(answer, Duration.ofNanos(deadlineNanos - route.nanoTime()));
+                } else {
+                    responder.answer(answer);
+                }
+            }
+
+            @Override
+            public void refusedByLog(Failure refusal) {
+                responder.answer(TaskCodec.refusalByLog(refusal));
+            }
+
+            @Override
+            public void failed(Failure failure) {
+                responder.answer(TaskCodec.failure(failure));
+            }
+        };
+        TaskContext local = context.get();
+        if (local == null) {
+            reply.failed(node.notRunning());
+        } else if (head.relayed() && local.node().view().leader() != node.id()) {
+            var unused = route.relay(task, local, Math.min(head.leftNanos(), MAX_NANOS))
+                    .thenAccept(responder::answer);
+        } else if (local.node().view().leader() != node.id()) {
+            // The caller took this node for the leader; if it knew better it would be asked again.
+            reply.failed(local.notLeader(node.leader()));
+        } else {
+            task.perform(local, deadlineNanos, reply);
+        }
+    }
+}

@@ -1,0 +1,80 @@
+package dev.coracle.internal.membership;
+
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.HostAndPort;
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.request.VoidTask;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.Identity;
+import dev.coracle.internal.state.Envelope;
+import dev.coracle.internal.state.MemberTable;
+import dev.coracle.node.Reply;
+
+/** Notes where a member listens, and its incarnation if that is not known yet. */
+public record AnnounceTask(long id, String address, long incarnation) implements VoidTask {
+    public AnnounceTask {
+        HostAndPort.require("address", address, 1);
+    }
+
+    @Override
+    public int kind() {
+        return CallKind.ANNOUNCE;
+    }
+
+    @Override
+    public boolean isIdempotent() {
+        return true;
+    }
+
+    @Override
+    public void write(ByteWriter out) {
+        out.int64(id).text(address).int64(incarnation);
+    }
+
+    public static AnnounceTask read(ByteReader in) throws MalformedException {
+        AnnounceTask read = new AnnounceTask(in.int64("id"), in.text("address"), in.int64("incarnation"));
+        in.end("announcement");
+        return read;
+    }
+
+    @Override
+    public void perform(TaskContext local, long deadlineNanos, Reply<Done> reply) {
+        if (local.refusesIncarnations(reply)) {
+            return;
+        }
+        local.withMembership(deadlineNanos, reply, members -> {
+            MemberTable.Known known = members.table().member(id);
+            if (known == null) {
+                reply.failed(Replies.refused(noMember(id)));
+            } else if (local.contacts().answersElsewhere(id, address)) {
+                // A copy of its directory runs, too; or its old connection has not ended yet, and it asks again.
+                reply.failed(Replies.refused(
+                        Ids.nameOf(id) + " still answers at " + local.contacts().addressOf(id)));
+            } else {
+                note(known, local, deadlineNanos, reply);
+            }
+        });
+    }
+
+    /** What a leader says of a node that is no member, or is none any more; released versions say the same. */
+    static String noMember(long id) {
+        return Ids.nameOf(id) + " is no member";
+    }
+
+    void note(MemberTable.Known known, TaskContext local, long deadlineNanos, Reply<Done> reply) {
+        String refusal = Identity.refusal(id, known.incarnation(), incarnation);
+        if (refusal != null) {
+            reply.failed(Replies.refused(refusal));
+        } else if (known.equals(new MemberTable.Known(address, incarnation))) {
+            reply.done(Done.DONE);
+        } else {
+            byte[] command = new Envelope.RecordMember(id, address, incarnation).encode();
+            local.node().propose(command, deadlineNanos, Replies.onDone(reply, nothing -> reply.done(Done.DONE)));
+        }
+    }
+}

@@ -1,0 +1,113 @@
+package dev.coracle.internal.membership;
+
+import dev.coracle.Caller;
+import dev.coracle.World;
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.local.MemberView;
+import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.request.Attempt;
+import dev.coracle.internal.request.LeaderTask;
+import dev.coracle.internal.request.RelayedRequest;
+import dev.coracle.internal.request.Route;
+import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.state.MemberTable;
+import dev.coracle.internal.state.Replica;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Has the leader record this member's address and incarnation, where the log says something else. */
+public final class Announcer {
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+
+    private final NodeSlot node;
+    private final Replica<?, ?> replica;
+    private final DataDirectory directory;
+    private final MemberView view;
+    private final Route route;
+    private final Caller caller;
+    private final World.Worker worker;
+    private final Timing timing;
+
+    private final AtomicBoolean announcing = new AtomicBoolean();
+
+    public Announcer(
+            NodeSlot node,
+            Replica<?, ?> replica,
+            DataDirectory directory,
+            MemberView view,
+            Route route,
+            Caller caller,
+            World.Worker worker,
+            Timing timing) {
+        this.node = node;
+        this.replica = replica;
+        this.directory = directory;
+        this.view = view;
+        this.route = route;
+        this.caller = caller;
+        this.worker = worker;
+        this.timing = timing;
+    }
+
+    void announce() {
+        ClusterFile file = directory.member();
+        MemberTable.Known known = replica.membership().table().member(node.id());
+        if (known == null || node.get() == null || node.hasStopped()) {
+            return;
+        }
+        MemberTable.Known own = new MemberTable.Known(file.address(), file.incarnation());
+        if (own.equals(known) || !announcing.compareAndSet(false, true)) {
+            return;
+        }
+        long deadlineNanos = timing.requestDeadlineNanos();
+        LeaderTask<Done> task = new AnnounceTask(node.id(), own.address(), own.incarnation());
+        List<String> others = view.otherAddresses();
+        if (node.leader() == node.id() || others.isEmpty()) {
+            new Attempt<>(route, task, deadlineNanos, new Reply<>() {
+                        @Override
+                        public void done(Done done) {
+                            announced(own, null);
+                        }
+
+                        @Override
+                        public void failed(Failure failure) {
+                            announced(own, failure.text());
+                        }
+                    })
+                    .begin();
+        } else {
+            // Not by way of this node: a member that the leader cannot find does not know the leader.
+            var unused = relay(task, others, deadlineNanos)
+                    .whenComplete((nothing, failure) -> announced(own, failure == null ? null : failure.getMessage()));
+        }
+    }
+
+    private void announced(MemberTable.Known own, @Nullable String failure) {
+        announcing.set(false);
+        if (failure != null && !node.hasStopped()) {
+            LOG.info(
+                    "{} could not tell the leader that it listens at {}: {}",
+                    Ids.nameOf(node.id()),
+                    own.address(),
+                    failure);
+            // What the log says may have changed, or another leader may take it.
+            worker.schedule(this::announce, TimeUnit.SECONDS.toNanos(1));
+        }
+    }
+
+    /** Sends a task to the leader through other members. */
+    CompletableFuture<Done> relay(LeaderTask<Done> task, List<String> addresses, long deadlineNanos) {
+        return RelayedRequest.begin(caller, worker, timing.clock(), addresses, task, deadlineNanos);
+    }
+}

@@ -1,0 +1,189 @@
+package dev.coracle.internal.membership;
+
+import dev.coracle.internal.base.HostAndPort;
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.request.LeaderTask;
+import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.state.MemberTable;
+import dev.coracle.internal.state.Membership;
+import dev.coracle.node.Reply;
+import dev.coracle.raft.ConfChangeSingle;
+import dev.coracle.raft.ConfChangeTransition;
+import dev.coracle.raft.ConfChangeType;
+import dev.coracle.raft.ConfState;
+import dev.coracle.raft.RawNode;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Changes members as raftify's ChangeConfig does: nodes are added by address, with the id given or, for 0, a new one;
+ * several changes are made at once, and the joint configuration is left by order. Joiners ask for their votes
+ * with the same request, which leaders of all versions know.
+ *
+ * @param sender the member that the request came from, 0 for none; not part of the encoding
+ */
+public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> changes, long sender)
+        implements LeaderTask<List<Long>> {
+    /** A change is one entry, which must fit the frames that carry it. */
+    private static final int MAX_CHANGES = 100;
+
+    public ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> changes) {
+        this(addresses, changes, RawNode.NONE);
+    }
+
+    @Override
+    public int kind() {
+        return CallKind.CHANGE_MEMBERS;
+    }
+
+    @Override
+    public boolean isIdempotent() {
+        return false;
+    }
+
+    @Override
+    public void write(ByteWriter out) {
+        out.int32(changes.size());
+        for (int i = 0; i < changes.size(); i++) {
+            out.int8(ChangeTypes.TYPES.indexOf(changes.get(i).type()))
+                    .int64(changes.get(i).nodeId())
+                    .text(addresses.get(i));
+        }
+    }
+
+    public static ChangeMembersTask read(ByteReader in, long sender) throws MalformedException {
+        List<String> addresses = new ArrayList<>();
+        List<ConfChangeSingle> changes = new ArrayList<>();
+        for (int i = in.count("changes", 13); i > 0; i--) {
+            changes.add(new ConfChangeSingle(ChangeTypes.readType(in), in.int64("id")));
+            addresses.add(in.text("address"));
+        }
+        in.end("changes");
+        return new ChangeMembersTask(addresses, changes, sender);
+    }
+
+    @Override
+    public void perform(TaskContext local, long deadlineNanos, Reply<List<Long>> reply) {
+        local.withMembership(deadlineNanos, reply, members -> {
+            String fault = fault(members, local);
+            if (asksForOwnVote() && members.configuration().learners().contains(sender)) {
+                local.contacts().awaitsVote(sender);
+            }
+            if (fault != null) {
+                reply.failed(Replies.refused(fault));
+            } else {
+                assign(0, new ArrayList<>(), members.configuration(), local, deadlineNanos, reply);
+            }
+        });
+    }
+
+    private boolean asksForOwnVote() {
+        return sender != RawNode.NONE && changes.equals(List.of(new ConfChangeSingle(ConfChangeType.ADD_NODE, sender)));
+    }
+
+    private @Nullable String fault(Membership members, TaskContext local) {
+        if (asksForOwnVote() && !members.configuration().contains(sender)) {
+            return AnnounceTask.noMember(sender);
+        }
+        if (changes.isEmpty() || changes.size() != addresses.size()) {
+            return "changes: " + changes.size() + " changes and " + addresses.size()
+                    + " addresses; there must be at least one, and an address for each";
+        }
+        if (changes.size() > MAX_CHANGES) {
+            return "changes: " + changes.size() + " changes, must be at most " + MAX_CHANGES;
+        }
+        for (int i = 0; i < changes.size(); i++) {
+            ConfChangeSingle change = changes.get(i);
+            long id = change.nodeId();
+            boolean member = members.configuration().contains(id);
+            if (change.type() == ConfChangeType.REMOVE_NODE) {
+                if (!member) {
+                    return Ids.nameOf(id) + " is no member";
+                }
+                if (id == local.node().id()) {
+                    return Ids.nameOf(id) + " leads; transfer leadership first";
+                }
+            } else if (RawNode.isLocalThread(id)) {
+                return "id: " + Long.toUnsignedString(id) + " must not be one of the two highest, which stand for"
+                        + " threads of a node";
+            } else {
+                try {
+                    HostAndPort.require("address", addresses.get(i), 1);
+                    String refusal = local.rules().additionFault(id, addresses.get(i), members);
+                    if (refusal != null) {
+                        return refusal;
+                    }
+                } catch (IllegalArgumentException e) {
+                    return String.valueOf(e.getMessage());
+                }
+            }
+        }
+        return null;
+    }
+
+    /** Reserves the ids that are to be new, one after the other. */
+    private void assign(
+            int position,
+            List<Long> ids,
+            ConfState now,
+            TaskContext local,
+            long deadlineNanos,
+            Reply<List<Long>> reply) {
+        if (position == changes.size()) {
+            apply(ids, now, local, deadlineNanos, reply);
+            return;
+        }
+        ConfChangeSingle change = changes.get(position);
+        if (change.nodeId() != 0) {
+            ids.add(change.nodeId());
+            assign(position + 1, ids, now, local, deadlineNanos, reply);
+            return;
+        }
+        local.rules().reserveId(local, addresses.get(position), 0, deadlineNanos, Replies.onDone(reply, id -> {
+            ids.add(id);
+            assign(position + 1, ids, now, local, deadlineNanos, reply);
+        }));
+    }
+
+    private void apply(List<Long> ids, ConfState now, TaskContext local, long deadlineNanos, Reply<List<Long>> reply) {
+        List<ConfChangeSingle> named = new ArrayList<>();
+        Map<Long, MemberTable.Known> news = new HashMap<>();
+        for (int i = 0; i < ids.size(); i++) {
+            ConfChangeType type = changes.get(i).type();
+            named.add(new ConfChangeSingle(type, ids.get(i)));
+            if (type != ConfChangeType.REMOVE_NODE) {
+                news.put(ids.get(i), new MemberTable.Known(addresses.get(i), 0));
+            }
+        }
+        ConfChangeTransition transition =
+                named.size() > 1 ? ConfChangeTransition.JOINT_EXPLICIT : ConfChangeTransition.AUTO;
+        MajorityCheck.Need need = asksForOwnVote() && local.rules().waitsForSilentVoters()
+                ? MajorityCheck.Need.ALL
+                : MajorityCheck.Need.MAJORITY;
+        Reconfiguration.Goal goal = new Reconfiguration.Goal(named, news, transition, need);
+        new Reconfiguration(local, goal, deadlineNanos, Replies.onDone(reply, done -> reply.done(ids))).advance(now);
+    }
+
+    @Override
+    public void writeResult(List<Long> result, ByteWriter out) {
+        out.int32(result.size());
+        result.forEach(out::int64);
+    }
+
+    @Override
+    public List<Long> readResult(ByteReader in) throws MalformedException {
+        List<Long> ids = new ArrayList<>();
+        for (int i = in.count("ids", 8); i > 0; i--) {
+            ids.add(in.int64("id"));
+        }
+        return List.copyOf(ids);
+    }
+}

@@ -1,0 +1,103 @@
+package dev.coracle.internal.membership;
+
+import dev.coracle.World;
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.state.Replica;
+import dev.coracle.internal.world.Waits;
+import dev.coracle.node.Failure;
+import dev.coracle.node.RaftNode;
+import dev.coracle.node.Reply;
+import dev.coracle.raft.Check;
+import dev.coracle.raft.ConfState;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Gives up this member's leadership: on request, or before the member closes. */
+public final class Leadership {
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+
+    private final NodeSlot node;
+    private final Replica<?, ?> replica;
+    private final Supplier<@Nullable TaskContext> context;
+    private final World.Threads threads;
+    private final Timing timing;
+
+    public Leadership(
+            NodeSlot node,
+            Replica<?, ?> replica,
+            Supplier<@Nullable TaskContext> context,
+            World.Threads threads,
+            Timing timing) {
+        this.node = node;
+        this.replica = replica;
+        this.context = context;
+        this.threads = threads;
+        this.timing = timing;
+    }
+
+    /** Gives leadership up if this node leads in a term. */
+    public void stepDown(long term, long deadlineNanos, Reply<Done> reply) {
+        RaftNode running = node.get();
+        if (running == null) {
+            reply.failed(node.notRunning());
+            return;
+        }
+        running.stepDown(term, deadlineNanos, new Reply<>() {
+            @Override
+            public void done(Long next) {
+                reply.done(Done.DONE);
+            }
+
+            @Override
+            public void failed(Failure failure) {
+                reply.failed(
+                        failure.kind() == Failure.Kind.NOT_LEADER
+                                ? Replies.refused("term: " + Ids.nameOf(node.id()) + " does not lead in term "
+                                        + Long.toUnsignedString(term))
+                                : failure);
+            }
+        });
+    }
+
+    /**
+     * Gives leadership to another voter, if this node leads and one takes it within an election timeout. Returns when that
+     * is decided, so that whoever stops the node next leaves a cluster that has a leader.
+     */
+    public void handOver() {
+        TaskContext local = context.get();
+        ConfState configuration = replica.membership().configuration();
+        boolean alone = configuration.voters().size() <= 1 && !configuration.isJoint();
+        if (local == null || node.hasStopped() || alone || local.node().view().leader() != node.id()) {
+            return;
+        }
+        CompletableFuture<Failure> decided = new CompletableFuture<>();
+        long nanos = Math.min(timing.electionNanos(), timing.requestNanos());
+        local.handOver(configuration.voters(), timing.nanoTime() + nanos, new Reply<Done>() {
+            @Override
+            public void done(Done nothing) {
+                throw Check.unreachable("a hand-over ends in the news of who leads");
+            }
+
+            @Override
+            public void failed(Failure news) {
+                decided.complete(news);
+            }
+        });
+        Waits.uninterruptibly(threads, decided);
+        Failure news = decided.join();
+        if (news.kind() == Failure.Kind.NOT_LEADER) {
+            LOG.info("{} has handed over to {}", Ids.nameOf(node.id()), Ids.nameOf(news.leader()));
+        } else {
+            LOG.info("{} has not handed over: {}", Ids.nameOf(node.id()), news.text());
+        }
+    }
+}

@@ -1,0 +1,99 @@
+package dev.coracle.internal.membership;
+
+import dev.coracle.World;
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.local.Contacts;
+import dev.coracle.internal.local.Lifecycle;
+import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.state.MemberTable;
+import dev.coracle.internal.state.Replica;
+import dev.coracle.node.StorageException;
+import java.util.SortedMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/** Writes the applied membership to the cluster file, so that a restarted member finds the others. */
+public final class MembershipRecorder {
+
+    private final NodeSlot node;
+    private final Replica<?, ?> replica;
+    private final DataDirectory directory;
+    private final Contacts contacts;
+    private final Lifecycle lifecycle;
+    private final World.Worker worker;
+    private final Timing timing;
+
+    private final AtomicBoolean persisting = new AtomicBoolean();
+
+    /** Done when this member's own log says that it is one, and the directory too. */
+    private final CompletableFuture<Done> membershipApplied = new CompletableFuture<>();
+
+    public MembershipRecorder(
+            NodeSlot node,
+            Replica<?, ?> replica,
+            DataDirectory directory,
+            Contacts contacts,
+            Lifecycle lifecycle,
+            World.Worker worker,
+            Timing timing) {
+        this.node = node;
+        this.replica = replica;
+        this.directory = directory;
+        this.contacts = contacts;
+        this.lifecycle = lifecycle;
+        this.worker = worker;
+        this.timing = timing;
+    }
+
+    /** Done when this member's own log says that it is one. */
+    public CompletableFuture<Done> membershipApplied() {
+        return membershipApplied;
+    }
+
+    /** Has the directory remember the members as they are now. */
+    public void persistSoon(MembershipProtocol protocol) {
+        // Coalesced: what is written is the newest state, so one pass after the last change is enough.
+        if (persisting.compareAndSet(false, true)) {
+            worker.execute(() -> persist(protocol));
+        }
+    }
+
+    private void persist(MembershipProtocol protocol) {
+        long id = node.id();
+        persisting.set(false);
+        // Asked before the members are: what they are after the replay counts.
+        boolean replayed = node.hasReplayed();
+        MemberTable table = replica.membership().table();
+        try {
+            if (table.removed().contains(id) && !replayed) {
+                // The log may take this member in again further on, after StoppedMember.beginNewCluster.
+                worker.schedule(() -> persistSoon(protocol), timing.electionNanos());
+                return;
+            }
+            if (table.removed().contains(id)) {
+                protocol.removalApplied();
+                return;
+            }
+            SortedMap<Long, String> peers = Ids.byId();
+            table.members().keySet().forEach(other -> {
+                String address = contacts.addressOf(other);
+                peers.put(other, address == null ? "" : address);
+            });
+            directory.change(file -> {
+                boolean joined = table.member(id) != null && file.state() == ClusterFile.State.JOINING;
+                ClusterFile.State state = joined ? ClusterFile.State.MEMBER : file.state();
+                return protocol.remember(file.withState(state).withPeers(peers), table);
+            });
+            if (table.member(id) != null) {
+                membershipApplied.complete(Done.DONE);
+                protocol.announce();
+            }
+        } catch (StorageException e) {
+            lifecycle.fail(e);
+        }
+    }
+}

@@ -1,0 +1,118 @@
+package dev.coracle.internal.membership;
+
+import dev.coracle.Member;
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.state.HashCheck;
+import dev.coracle.internal.state.MemberContext;
+import dev.coracle.internal.state.MemberTable;
+import dev.coracle.internal.state.Membership;
+import dev.coracle.internal.state.Replica;
+import dev.coracle.node.NodeConfig;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.Bootstrap;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** Our own: the log says who is a member, with which directory, and where it listens. */
+public final class NativeMembership implements MembershipProtocol {
+    private final Replica<?, ?> replica;
+    private final DataDirectory directory;
+    private final Announcer announcer;
+    private final Promotion promotion;
+    private final LeaderSearch search;
+    private final Departure departure;
+    private final boolean learner;
+
+    public NativeMembership(
+            Replica<?, ?> replica,
+            DataDirectory directory,
+            Announcer announcer,
+            Promotion promotion,
+            LeaderSearch search,
+            Departure departure,
+            boolean learner) {
+        this.replica = replica;
+        this.directory = directory;
+        this.announcer = announcer;
+        this.promotion = promotion;
+        this.search = search;
+        this.departure = departure;
+        this.learner = learner;
+    }
+
+    @Override
+    public Membership firstMembership(ClusterFile file) {
+        return Membership.NONE;
+    }
+
+    @Override
+    public boolean needsConfirmation(ClusterFile file) {
+        return file.state() == ClusterFile.State.NEW && file.firstMembers().size() > 1;
+    }
+
+    @Override
+    public void configure(NodeConfig.Builder config, ClusterFile file) {
+
+        config.bootstrap(bootstrap(file))
+                .shareCommit(true)
+                .heartbeatNotes(new HashCheck(replica.hash(), file::id, replica::membership));
+    }
+
+    private static List<Bootstrap.Peer> bootstrap(ClusterFile file) {
+        List<Bootstrap.Peer> bootstrap = new ArrayList<>();
+        boolean alone = file.firstMembers().size() == 1;
+        for (boolean learner : new boolean[] {false, true}) {
+            for (Member first : file.firstMembers()) {
+                if ((first.role() == Member.Role.LEARNER) == learner) {
+                    // All first members must write the same entry, and none knows the others' directories.
+                    MemberTable.Known known = alone
+                            ? new MemberTable.Known(file.address(), file.incarnation())
+                            : new MemberTable.Known(first.address(), 0);
+                    bootstrap.add(new Bootstrap.Peer(first.id(), MemberContext.encode(known), learner));
+                }
+            }
+        }
+        return bootstrap;
+    }
+
+    @Override
+    public CompletableFuture<Done> join(ClusterFile file, List<String> addresses, long deadlineNanos)
+            throws StorageException {
+        // Before the cluster hears of it: no crash must leave a learner that was to vote and has forgotten it.
+        directory.setAwaitsVote(!learner);
+        return announcer.relay(new JoinTask(file.id(), file.address(), file.incarnation()), addresses, deadlineNanos);
+    }
+
+    @Override
+    public CompletableFuture<Done> promoted() {
+        return learner ? CompletableFuture.completedFuture(Done.DONE) : promotion.promoted();
+    }
+
+    @Override
+    public List<String> warnings() {
+        return promotion.warnings();
+    }
+
+    @Override
+    public void start() {
+        search.watch();
+    }
+
+    @Override
+    public void membershipChanged() {
+        promotion.membershipChanged(replica.membership().configuration());
+    }
+
+    @Override
+    public void announce() {
+        announcer.announce();
+    }
+
+    @Override
+    public void removalApplied() {
+        departure.removed("the cluster removed it");
+    }
+}

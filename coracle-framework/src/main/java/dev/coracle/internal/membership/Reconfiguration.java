@@ -1,0 +1,254 @@
+package dev.coracle.internal.membership;
+
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.state.LogFormat;
+import dev.coracle.internal.state.MemberTable;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import dev.coracle.raft.ConfChangeSingle;
+import dev.coracle.raft.ConfChangeTransition;
+import dev.coracle.raft.ConfChangeType;
+import dev.coracle.raft.ConfChangeV2;
+import dev.coracle.raft.ConfState;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One change of members on the leader, whoever asked for it. The voters change in one step, after a {@link MajorityCheck}.
+ * Up to two more steps keep the majority safe:
+ *
+ * <ul>
+ *   <li>Before it, a new voter that the majority depends on is added as a learner, so that it can store the log.
+ *   <li>A removed voter ends as soon as it hears of its removal. If the leader is lost then, members that have not heard
+ *       of it still count votes by the old configuration. Where they would need that voter, it is demoted first: a learner
+ *       still grants votes and shares its commit index. Its removal commits only when a majority of the new voters knows
+ *       that the demotion is committed.
+ * </ul>
+ *
+ * <p>The steps run one after the other, on several threads.
+ */
+final class Reconfiguration {
+    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+    /** How long the members have to prove that they need no newcomer. raftify gives a whole change two seconds. */
+    private static final long QUICK_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /**
+     * What is to change.
+     *
+     * @param news the addresses and incarnations that the change records, by id
+     */
+    record Goal(
+            List<ConfChangeSingle> changes,
+            Map<Long, MemberTable.Known> news,
+            ConfChangeTransition transition,
+            MajorityCheck.Need need) {
+        /** An operator's change of present members. */
+        static Goal of(List<ConfChangeSingle> changes) {
+            return new Goal(changes, Map.of(), ConfChangeTransition.AUTO, MajorityCheck.Need.MAJORITY);
+        }
+    }
+
+    private final TaskContext local;
+    private final Goal goal;
+    private final long deadlineNanos;
+    private final Reply<Done> reply;
+
+    /** The configuration after the last step; null before the first. Once it is set, every failure is uncertain. */
+    private @Nullable ConfState reached;
+
+    /** The new voters that were added as learners first. */
+    private List<Long> joiners = List.of();
+
+    Reconfiguration(TaskContext local, Goal goal, long deadlineNanos, Reply<Done> reply) {
+        this.local = local;
+        this.goal = goal;
+        this.deadlineNanos = deadlineNanos;
+        this.reply = reply;
+    }
+
+    /** Takes the next step. It is proposed only if the configuration is still {@code now}. */
+    void advance(ConfState now) {
+        VoterChange change = VoterChange.of(now, goal.changes());
+        Failure obstacle = obstacle(change);
+        if (obstacle != null) {
+            fail(obstacle);
+        } else if (change.gaining().isEmpty() && change.losing().isEmpty()) {
+            finish(now);
+        } else if (change.newcomers().isEmpty() || goal.need() == MajorityCheck.Need.ALL) {
+            check(change, deadlineNanos, Replies.of(proven -> changeVoters(change), this::fail));
+        } else if (change.hasMajority(VoterChange.without(change.voters(), change.newcomers()))) {
+            long nowNanos = local.clock().nanoTime();
+            check(
+                    change,
+                    nowNanos + Math.min(QUICK_CHECK_NANOS, (deadlineNanos - nowNanos) / 2),
+                    Replies.of(proven -> changeVoters(change), failure -> addAsLearners(change)));
+        } else {
+            addAsLearners(change);
+        }
+    }
+
+    /** For a change that takes the leader's vote: if it is safe, hands over to a voter that stays and keeps up. */
+    void leaveToSuccessor(ConfState now) {
+        VoterChange change = VoterChange.of(now, goal.changes());
+        Failure obstacle = obstacle(change);
+        if (obstacle != null) {
+            fail(obstacle);
+            return;
+        }
+        check(
+                change,
+                deadlineNanos,
+                Replies.onDone(
+                        reply,
+                        proven -> local.handOver(VoterChange.without(proven, change.gaining()), deadlineNanos, reply)));
+    }
+
+    private @Nullable Failure obstacle(VoterChange change) {
+        if (change.before().isJoint()) {
+            return MajorityCheck.waiting("the configuration is joint and must be left first");
+        }
+        if (change.voters().isEmpty()) {
+            return Replies.refused("no voter would be left, and without one there is no cluster");
+        }
+        long removed = removedVoters(change);
+        int voters = change.before().voters().size();
+        if (removed > 1 && 2 * removed >= voters && local.rules().waitsForSilentVoters()) {
+            return Replies.refused("changes: " + removed + " of " + voters
+                    + " voters would go at once, which is half of them or more; remove them one after the other");
+        }
+        return null;
+    }
+
+    private long removedVoters(VoterChange change) {
+        return each(ConfChangeType.REMOVE_NODE, change.losing())
+                .filter(goal.changes()::contains)
+                .count();
+    }
+
+    private void check(VoterChange change, long untilNanos, Reply<List<Long>> proven) {
+        new MajorityCheck(local, change, goal.need(), joiners, untilNanos, proven).begin();
+    }
+
+    private void addAsLearners(VoterChange change) {
+        joiners = change.newcomers();
+        prepare(each(ConfChangeType.ADD_LEARNER_NODE, joiners), change.before());
+    }
+
+    private void changeVoters(VoterChange change) {
+        if (removedVoters(change) == 0 || change.keepsOldMajority()) {
+            finish(change.before());
+        } else {
+            prepare(
+                    Stream.concat(
+                            each(ConfChangeType.ADD_NODE, change.gaining()),
+                            each(ConfChangeType.ADD_LEARNER_NODE, change.losing())),
+                    change.before());
+        }
+    }
+
+    private static Stream<ConfChangeSingle> each(ConfChangeType type, List<Long> ids) {
+        return ids.stream().map(id -> new ConfChangeSingle(type, id));
+    }
+
+    private void prepare(Stream<ConfChangeSingle> changes, ConfState now) {
+        submit(
+                changes.toList(),
+                ConfChangeTransition.AUTO,
+                now,
+                Replies.of(
+                        next -> {
+                            reached = next;
+                            resume(next);
+                        },
+                        this::fail));
+    }
+
+    /** Continues after a step, unless another request has changed one of the same members since. */
+    private void resume(ConfState last) {
+        local.withMembership(deadlineNanos, Replies.<Done>of(reply::done, this::fail), members -> {
+            for (ConfChangeSingle change : goal.changes()) {
+                long id = change.nodeId();
+                MemberTable.Known added = goal.news().get(id);
+                if (role(last, id) != role(members.configuration(), id)
+                        || (added != null && local.rules().additionFault(id, added.address(), members) != null)) {
+                    fail(Replies.refused("another request has changed " + Ids.nameOf(id) + " meanwhile"));
+                    return;
+                }
+            }
+            advance(members.configuration());
+        });
+    }
+
+    /** The type of change that gives a node the role that it has, or will have when a joint configuration is left. */
+    private static ConfChangeType role(ConfState configuration, long id) {
+        if (configuration.voters().contains(id)) {
+            return ConfChangeType.ADD_NODE;
+        }
+        return configuration.learners().contains(id)
+                        || configuration.learnersNext().contains(id)
+                ? ConfChangeType.ADD_LEARNER_NODE
+                : ConfChangeType.REMOVE_NODE;
+    }
+
+    private void finish(ConfState now) {
+        // Leaves out the members that earlier steps have dealt with.
+        List<Long> open = goal.changes().stream()
+                .filter(change -> reached == null || change.type() != role(now, change.nodeId()))
+                .map(ConfChangeSingle::nodeId)
+                .toList();
+        submit(
+                goal.changes().stream()
+                        .filter(change -> open.contains(change.nodeId()))
+                        .toList(),
+                goal.transition(),
+                now,
+                Replies.of(next -> reply.done(Done.DONE), this::fail));
+    }
+
+    private void submit(
+            List<ConfChangeSingle> changes,
+            ConfChangeTransition transition,
+            ConfState expected,
+            Reply<ConfState> applied) {
+        LogFormat format = local.replica().format();
+        List<MemberTable.Known> context =
+                changes.stream().map(change -> known(change.nodeId())).toList();
+        local.node()
+                .changeConfiguration(
+                        new ConfChangeV2(transition, changes, format.changeContext(context)),
+                        format.nextContext(),
+                        expected,
+                        deadlineNanos,
+                        applied);
+    }
+
+    /** raftify's nodes take a member's address from every change that names it, so a demotion repeats it. */
+    private MemberTable.Known known(long id) {
+        Map<Long, MemberTable.Known> members =
+                local.replica().membership().table().members();
+        return goal.news().getOrDefault(id, members.getOrDefault(id, MemberTable.Known.NOTHING));
+    }
+
+    private void fail(Failure failure) {
+        ConfState last = reached;
+        if (last == null) {
+            reply.failed(failure);
+        } else if (failure.kind() == Failure.Kind.CHANGE_PENDING
+                && deadlineNanos - local.clock().nanoTime() > PAUSE_NANOS) {
+            local.timer().schedule(() -> resume(last), PAUSE_NANOS);
+        } else {
+            reply.failed(new Failure(
+                    Failure.Kind.UNKNOWN,
+                    failure.leader(),
+                    "the change is applied in part (members: "
+                            + local.replica().membership().text() + "), repeat it to complete it: " + failure.text()));
+        }
+    }
+}

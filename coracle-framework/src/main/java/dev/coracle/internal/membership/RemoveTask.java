@@ -1,0 +1,57 @@
+package dev.coracle.internal.membership;
+
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.request.VoidTask;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.node.Reply;
+import dev.coracle.raft.ConfChangeSingle;
+import dev.coracle.raft.ConfChangeType;
+import dev.coracle.raft.ConfState;
+import java.util.List;
+
+/** Removes a member. A leader that is to be removed hands leadership over, and leaves the rest to its successor. */
+public record RemoveTask(long id) implements VoidTask {
+    @Override
+    public int kind() {
+        return CallKind.REMOVE;
+    }
+
+    @Override
+    public boolean isIdempotent() {
+        return true;
+    }
+
+    @Override
+    public void write(ByteWriter out) {
+        out.int64(id);
+    }
+
+    public static RemoveTask read(ByteReader in) throws MalformedException {
+        RemoveTask read = new RemoveTask(in.int64("id"));
+        in.end("removal");
+        return read;
+    }
+
+    @Override
+    public void perform(TaskContext local, long deadlineNanos, Reply<Done> reply) {
+        local.withMembership(deadlineNanos, reply, members -> {
+            ConfState configuration = members.configuration();
+            boolean last = configuration.voters().stream().allMatch(voter -> voter == id);
+            if (!configuration.contains(id)) {
+                reply.done(Done.DONE);
+            } else if (last) {
+                reply.failed(Replies.refused(Ids.nameOf(id) + " is the last voter, without which there is no cluster;"
+                        + " close it instead"));
+            } else {
+                new RoleChangeTask(List.of(new ConfChangeSingle(ConfChangeType.REMOVE_NODE, id)), null)
+                        .perform(members, local, deadlineNanos, reply);
+            }
+        });
+    }
+}

@@ -1,0 +1,64 @@
+package dev.coracle.internal.membership;
+
+import dev.coracle.raft.ConfChangeSingle;
+import dev.coracle.raft.ConfState;
+import java.util.Collection;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/**
+ * The effect of a change of members on the voters.
+ *
+ * @param before the configuration that is changed
+ * @param voters the voters afterwards, ascending
+ */
+record VoterChange(ConfState before, List<Long> voters) {
+    static VoterChange of(ConfState before, List<ConfChangeSingle> changes) {
+        SortedSet<Long> voters = new TreeSet<>(Long::compareUnsigned);
+        voters.addAll(before.voters());
+        for (ConfChangeSingle change : changes) {
+            switch (change.type()) {
+                case ADD_NODE -> voters.add(change.nodeId());
+                case ADD_LEARNER_NODE, REMOVE_NODE -> voters.remove(change.nodeId());
+                case UPDATE_NODE -> {}
+            }
+        }
+        return new VoterChange(before, List.copyOf(voters));
+    }
+
+    /** The nodes that gain a vote: those that are promoted, and the newcomers. */
+    List<Long> gaining() {
+        return without(voters, before.voters());
+    }
+
+    /** The learners that gain a vote. */
+    List<Long> promoted() {
+        return voters.stream().filter(before.learners()::contains).toList();
+    }
+
+    /** The new voters that are not members yet, and so have stored nothing. */
+    List<Long> newcomers() {
+        return voters.stream().filter(id -> !before.contains(id)).toList();
+    }
+
+    /** The voters that are demoted or removed. */
+    List<Long> losing() {
+        return without(before.voters(), voters);
+    }
+
+    /** Whether some nodes include a majority of the new voters. */
+    boolean hasMajority(Collection<Long> ids) {
+        return voters.stream().filter(ids::contains).count() > voters.size() / 2;
+    }
+
+    /** Whether every majority of the new voters is also one of the old voters, as when one of an odd number goes. */
+    boolean keepsOldMajority() {
+        return voters.size() / 2 - gaining().size() >= before.voters().size() / 2;
+    }
+
+    /** The ids of a list that are not among some others. */
+    static List<Long> without(List<Long> ids, Collection<Long> others) {
+        return ids.stream().filter(id -> !others.contains(id)).toList();
+    }
+}

@@ -1,0 +1,84 @@
+package dev.coracle.internal.raftify;
+
+import dev.coracle.codec.SocketAddresses;
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.local.Contacts;
+import dev.coracle.internal.request.LeaderRules;
+import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.state.MemberTable;
+import dev.coracle.internal.state.Membership;
+import dev.coracle.node.Reply;
+import dev.coracle.transport.grpc.CallException;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** The rules of a leader whose followers may run raftify: reserved ids are kept in memory only, and may be reused. */
+public final class RaftifyLeaderRules implements LeaderRules {
+    /** Guarded by this. */
+    private long nextId;
+
+    @Override
+    public void reserveId(TaskContext local, String address, long incarnation, long deadlineNanos, Reply<Long> reply) {
+        reply.done(reserve(local.replica().membership().table()));
+    }
+
+    /** A member that asks again is told its id, as raftify does it. */
+    @Override
+    public void ticketId(TaskContext local, String address, long incarnation, long deadlineNanos, Reply<Long> reply) {
+        local.withMembership(deadlineNanos, reply, members -> {
+            for (Map.Entry<Long, MemberTable.Known> member :
+                    members.table().members().entrySet()) {
+                if (member.getValue().address().equals(address)) {
+                    reply.done(member.getKey());
+                    return;
+                }
+            }
+            reply.done(reserve(members.table()));
+        });
+    }
+
+    private synchronized long reserve(MemberTable table) {
+        long id = Long.compareUnsigned(table.nextId(), nextId) > 0 ? table.nextId() : nextId;
+        nextId = id + 1;
+        return id;
+    }
+
+    /** Ids return: raftify gives that of a removed node away again. */
+    @Override
+    public @Nullable String additionFault(long id, String address, Membership members) {
+        String found = SocketAddresses.format(SocketAddresses.parse(address));
+        MemberTable.Known known = members.table().member(id);
+        // Two nodes that were given the same id, by two leaders of raftify or by one of them twice.
+        return known == null || known.address().isEmpty() || known.address().equals(found)
+                ? null
+                : Ids.nameOf(id) + " is a member at " + known.address() + ", and not at " + found
+                        + ": it has to be removed before, or the new node must ask for another id, with an empty directory";
+    }
+
+    /** raftify's nodes give up joining at the first refusal, and answer no request of ours. */
+    @Override
+    public boolean waitsForSilentVoters() {
+        return false;
+    }
+
+    @Override
+    public String whyNoSessions() {
+        return "a cluster of raft-rs's dialect has no sessions: its entries are the commands alone";
+    }
+
+    @Override
+    public String whyNoIncarnations() {
+        return "in a cluster of raft-rs's dialect nodes have no incarnations, and their addresses are those with which they"
+                + " were added";
+    }
+
+    /** True for a node that runs raftify, which does not know Coracle's calls. */
+    @Override
+    public CompletableFuture<Boolean> storesOnlyAfterJoining(TaskContext local, long joiner) {
+        String address = String.valueOf(local.contacts().addressOf(joiner));
+        return local.call(address, CallKind.IDENTIFY, new byte[0], Contacts.TIMEOUT)
+                .handle((response, error) -> TaskContext.kindOf(error) == CallException.Kind.UNKNOWN_METHOD);
+    }
+}

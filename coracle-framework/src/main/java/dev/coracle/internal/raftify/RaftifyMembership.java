@@ -1,0 +1,185 @@
+package dev.coracle.internal.raftify;
+
+import dev.coracle.Caller;
+import dev.coracle.Member;
+import dev.coracle.StartException;
+import dev.coracle.World;
+import dev.coracle.codec.SocketAddresses;
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.membership.Departure;
+import dev.coracle.internal.membership.MembershipProtocol;
+import dev.coracle.internal.membership.MembershipRecorder;
+import dev.coracle.internal.membership.Promotion;
+import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.state.MemberTable;
+import dev.coracle.internal.state.Membership;
+import dev.coracle.internal.state.Replica;
+import dev.coracle.node.NodeConfig;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.ConfState;
+import dev.coracle.raft.RawNode;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * raftify's: the log says who is a member, and little more. Addresses come from tickets, from the contexts of configuration
+ * changes and from what other members answer, and some members are nodes of raftify itself.
+ */
+public final class RaftifyMembership implements MembershipProtocol {
+    private final NodeSlot node;
+    private final Replica<?, ?> replica;
+    private final DataDirectory directory;
+    private final Promotion promotion;
+    private final Departure departure;
+    private final MembershipRecorder recorder;
+    private final AddressDiscovery discovery;
+    private final RemovalDetector removalWatch;
+    private final RaftifyForwarder forwarder;
+    private final Caller caller;
+    private final World.Worker worker;
+    private final Timing timing;
+    private final RaftifyFormat format;
+
+    public RaftifyMembership(
+            NodeSlot node,
+            Replica<?, ?> replica,
+            DataDirectory directory,
+            Promotion promotion,
+            Departure departure,
+            MembershipRecorder recorder,
+            AddressDiscovery discovery,
+            RemovalDetector removalWatch,
+            RaftifyForwarder forwarder,
+            Caller caller,
+            World.Worker worker,
+            Timing timing,
+            RaftifyFormat format) {
+        this.node = node;
+        this.replica = replica;
+        this.directory = directory;
+        this.promotion = promotion;
+        this.departure = departure;
+        this.recorder = recorder;
+        this.discovery = discovery;
+        this.removalWatch = removalWatch;
+        this.forwarder = forwarder;
+        this.caller = caller;
+        this.worker = worker;
+        this.timing = timing;
+        this.format = format;
+    }
+
+    @Override
+    public Membership firstMembership(ClusterFile file) throws StartException {
+        try {
+            SocketAddresses.parse(file.address());
+        } catch (IllegalArgumentException e) {
+            throw new StartException(
+                    StartException.Kind.CONTRADICTION,
+                    "this node's address, " + e.getMessage()
+                            + ", as members of a cluster of raft-rs's dialect have it");
+        }
+        format.learn(file.peers());
+        format.learn(Map.of(file.id(), file.address()));
+        ConfState configuration = format.initialConfiguration(file.firstMembers());
+        return new Membership(
+                0,
+                format.table(
+                        configuration,
+                        new MemberTable(
+                                Ids.byId(), file.past().removed(), file.past().nextId())),
+                configuration);
+    }
+
+    @Override
+    public boolean needsConfirmation(ClusterFile file) {
+        return false;
+    }
+
+    @Override
+    public void configure(NodeConfig.Builder config, ClusterFile file) {
+        // raftify's nodes check no quorum unless they are told to. One that has fallen behind asks for votes in ever
+        // higher terms then; members that refuse it for the sake of their leader would shut it out for good.
+        config.initialConfiguration(format.initialConfiguration(file.firstMembers()))
+                .checkQuorum(false)
+                .shareCommit(true);
+        for (Member first : file.firstMembers()) {
+            if (first.role() == Member.Role.LEADER && first.id() != file.id()) {
+                config.firstLeader(first.id());
+            }
+        }
+    }
+
+    @Override
+    public CompletableFuture<Done> join(ClusterFile file, List<String> addresses, long deadlineNanos)
+            throws StorageException {
+        directory.setAwaitsVote(true);
+        return RaftifyRounds.add(caller, worker, timing.clock(), addresses, file.id(), file.address(), deadlineNanos)
+                .thenApply(added -> Done.DONE);
+    }
+
+    @Override
+    public CompletableFuture<Done> promoted() {
+        return promotion.promoted();
+    }
+
+    @Override
+    public List<String> warnings() {
+        return promotion.warnings();
+    }
+
+    @Override
+    public void start() {
+        removalWatch.watch();
+    }
+
+    @Override
+    public void leaderChanged() {
+        // Another program may have taken an address over meanwhile.
+        forwarder.forgetAll();
+    }
+
+    @Override
+    public void membershipChanged() {
+        promotion.membershipChanged(replica.membership().configuration());
+        if (discovery.lacksAddresses()) {
+            worker.execute(() -> discovery.askForAddresses(this::learn));
+        }
+    }
+
+    /**
+     * The log says that this node is no member any more. raftify gives the ids of removed nodes away again, so that may be
+     * what once happened to another node: it counts when no leader writes to this one any more.
+     */
+    @Override
+    public void removalApplied() {
+        if (node.leader() == RawNode.NONE || node.hasStopped()) {
+            departure.removed("the cluster removed it");
+            return;
+        }
+        worker.schedule(
+                () -> {
+                    if (replica.membership().table().removed().contains(node.id())) {
+                        removalApplied();
+                    }
+                },
+                timing.tickNanos());
+    }
+
+    @Override
+    public ClusterFile remember(ClusterFile file, MemberTable table) {
+        return file.withPast(new ClusterFile.Past(table.removed(), table.nextId()));
+    }
+
+    @Override
+    public boolean learn(Map<Long, String> addresses) {
+        discovery.learn(addresses);
+        recorder.persistSoon(this);
+        return true;
+    }
+}

@@ -1,0 +1,277 @@
+package dev.coracle.internal.raftify;
+
+import dev.coracle.CommandRefusedException;
+import dev.coracle.Member;
+import dev.coracle.World;
+import dev.coracle.codec.InitialRole;
+import dev.coracle.codec.SocketAddresses;
+import dev.coracle.codec.raftify.ChangeConfigArgs;
+import dev.coracle.codec.raftify.ChangeConfigResponse;
+import dev.coracle.codec.raftify.ChangeConfigResultType;
+import dev.coracle.codec.raftify.DebugNodeResponse;
+import dev.coracle.codec.raftify.Empty;
+import dev.coracle.codec.raftify.GetPeersResponse;
+import dev.coracle.codec.raftify.Peer;
+import dev.coracle.codec.raftify.Peers;
+import dev.coracle.codec.raftify.ProposeArgs;
+import dev.coracle.codec.raftify.ProposeResponse;
+import dev.coracle.codec.raftify.RequestIdArgs;
+import dev.coracle.codec.raftify.RequestIdResponse;
+import dev.coracle.codec.raftify.ResultCode;
+import dev.coracle.internal.application.ApplicationCode;
+import dev.coracle.internal.backup.SnapshotTaker;
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.command.ProposeTask;
+import dev.coracle.internal.local.MemberView;
+import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.membership.ChangeMembersTask;
+import dev.coracle.internal.membership.LeaveJointTask;
+import dev.coracle.internal.membership.MembershipProtocol;
+import dev.coracle.internal.membership.ReserveIdTask;
+import dev.coracle.internal.membership.Ticket;
+import dev.coracle.internal.request.Attempt;
+import dev.coracle.internal.request.LeaderTask;
+import dev.coracle.internal.request.Route;
+import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.state.Replica;
+import dev.coracle.internal.status.LocalStatus;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import dev.coracle.raft.Bytes;
+import dev.coracle.raft.ConfChangeSingle;
+import dev.coracle.transport.grpc.RaftServiceHandler;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.StringJoiner;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Answers raftify's requests. Any member answers; what the leader must do is passed on to it. In a native cluster as far
+ * as they make sense there: addresses come from the log alone, and a node of raftify itself cannot join.
+ */
+public final class RaftifyService<C, R extends @Nullable Object> implements RaftServiceHandler {
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+
+    private static final long POLL_NANOS = 5_000_000;
+
+    private final NodeSlot node;
+    private final Replica<?, ?> replica;
+    private final MemberView view;
+    private final Route route;
+    private final MembershipProtocol protocol;
+    private final LocalStatus localStatus;
+    private final SnapshotTaker snapshots;
+    private final World.Worker worker;
+    private final Settings<C, R, ?> settings;
+
+    public RaftifyService(
+            NodeSlot node,
+            Replica<?, ?> replica,
+            MemberView view,
+            Route route,
+            MembershipProtocol protocol,
+            LocalStatus localStatus,
+            SnapshotTaker snapshots,
+            World.Worker worker,
+            Settings<C, R, ?> settings) {
+        this.node = node;
+        this.replica = replica;
+        this.view = view;
+        this.route = route;
+        this.protocol = protocol;
+        this.localStatus = localStatus;
+        this.snapshots = snapshots;
+        this.worker = worker;
+        this.settings = settings;
+    }
+
+    private <T extends @Nullable Object> void lead(
+            LeaderTask<T> task, Consumer<? super T> done, Consumer<Failure> failed) {
+        new Attempt<>(route, task, deadlineNanos(), Replies.of(done, failed)).begin();
+    }
+
+    private long deadlineNanos() {
+        return route.nanoTime() + settings.requestTimeout.toNanos();
+    }
+
+    @Override
+    public void requestId(RequestIdArgs args, Reply<RequestIdResponse> reply) {
+        // raftify's tickets name no cluster: the one that was asked is meant.
+        LeaderTask<Ticket> task = new ReserveIdTask(settings.clusterName, args.raftAddr(), 0);
+        lead(
+                task,
+                ticket -> {
+                    Member leader = view.leader(ticket.leader());
+                    reply.done(new RequestIdResponse(
+                            ResultCode.OK,
+                            ticket.leader(),
+                            leader == null ? "" : leader.address(),
+                            ticket.id(),
+                            peers(),
+                            ""));
+                },
+                failure -> reply.done(
+                        new RequestIdResponse(ResultCode.ERROR, node.leader(), "", 0, peers(), failure.text())));
+    }
+
+    @Override
+    public void changeConfig(ChangeConfigArgs args, Reply<ChangeConfigResponse> reply) {
+        if (args.addrs().size() != args.changes().size()) {
+            reply.done(new ChangeConfigResponse(
+                    ChangeConfigResultType.REJECTED,
+                    List.of(),
+                    peers(),
+                    "addrs: " + args.addrs().size() + " addresses, must be one for each of the "
+                            + args.changes().size() + " changes"));
+            return;
+        }
+        lead(
+                new ChangeMembersTask(args.addrs(), args.changes()),
+                ids -> answerWhenApplied(args.changes(), ids, deadlineNanos(), reply),
+                failure ->
+                        reply.done(new ChangeConfigResponse(resultType(failure), List.of(), peers(), failure.text())));
+    }
+
+    /** The answer has the members afterwards, as this node knows them: it may hear of a change after the leader does. */
+    private void answerWhenApplied(
+            List<ConfChangeSingle> changes, List<Long> ids, long deadlineNanos, Reply<ChangeConfigResponse> reply) {
+        List<ConfChangeSingle> named = new ArrayList<>();
+        for (int i = 0; i < Math.min(ids.size(), changes.size()); i++) {
+            named.add(new ConfChangeSingle(changes.get(i).type(), ids.get(i)));
+        }
+        boolean applied = RaftifyLeader.isIn(replica.membership().configuration(), named);
+        if (applied || node.hasStopped() || route.nanoTime() - deadlineNanos >= 0) {
+            reply.done(new ChangeConfigResponse(ChangeConfigResultType.SUCCESS, ids, peers(), ""));
+        } else {
+            worker.schedule(() -> answerWhenApplied(changes, ids, deadlineNanos, reply), POLL_NANOS);
+        }
+    }
+
+    private static ChangeConfigResultType resultType(Failure failure) {
+        return switch (failure.kind()) {
+            case REFUSED_CONFIG, CHANGE_PENDING, REFUSED_TRANSFER, TOO_LARGE -> ChangeConfigResultType.REJECTED;
+            // Never WrongLeader, on which raftify's own client panics: this node has passed it on as long as it could.
+            case TIMED_OUT, NO_LEADER, NOT_LEADER -> ChangeConfigResultType.TIMEOUT_ERROR;
+            case OVERLOADED,
+                    NO_SPACE,
+                    TRANSFERRING,
+                    SNAPSHOT_FAILED,
+                    LOST,
+                    UNKNOWN,
+                    STOPPED,
+                    SESSION_EXPIRED,
+                    SESSION_IN_DOUBT,
+                    RESULT_GONE,
+                    COMMAND_REFUSED -> ChangeConfigResultType.UNKNOWN_ERROR;
+        };
+    }
+
+    @Override
+    public void propose(ProposeArgs args, Reply<ProposeResponse> reply) {
+        byte[] command = args.msg().array();
+        String fault = fault(command);
+        if (fault != null) {
+            reply.done(new ProposeResponse(fault));
+            return;
+        }
+        lead(
+                new ProposeTask<>(replica.format().wrap(command), settings.results),
+                result -> reply.done(new ProposeResponse("")),
+                failure -> reply.done(new ProposeResponse(failure.text())));
+    }
+
+    /** What no member could apply must not get into the log. */
+    private @Nullable String fault(byte[] command) {
+        if (command.length > settings.maxEntryBytes) {
+            return "msg: " + command.length + " bytes, must not exceed " + settings.name("maxEntryBytes") + " "
+                    + settings.maxEntryBytes;
+        }
+        try {
+            ApplicationCode.check(command, settings.commands, settings.commandCheck);
+            return null;
+        } catch (CommandRefusedException e) {
+            return "msg: it is refused: " + e.getMessage();
+        } catch (IllegalArgumentException e) {
+            return "msg: it is no command: " + e.getMessage();
+        }
+    }
+
+    @Override
+    public void getPeers(Reply<GetPeersResponse> reply) {
+        reply.done(new GetPeersResponse(peersJson(view.members())));
+    }
+
+    /** raftify's JSON of the members. */
+    static String peersJson(List<Member> members) {
+        StringJoiner json = new StringJoiner(",", "{", "}");
+        for (Member member : members) {
+            String role = role(member) == InitialRole.LEARNER ? "Learner" : "Voter";
+            json.add("\"" + Long.toUnsignedString(member.id()) + "\":{\"addr\":\"" + member.address()
+                    + "\",\"initial_role\":\"" + role + "\",\"client_tls_config\":null}");
+        }
+        return json.toString();
+    }
+
+    private static InitialRole role(Member member) {
+        return member.role() == Member.Role.LEARNER ? InitialRole.LEARNER : InitialRole.VOTER;
+    }
+
+    /** The members in raftify's bytes, which have addresses in digits only: who goes by a name is left out. */
+    private Bytes peers() {
+        SortedMap<Long, dev.coracle.codec.Peers.Peer> peers = Ids.byId();
+        for (Member member : view.members()) {
+            try {
+                peers.put(
+                        member.id(),
+                        new dev.coracle.codec.Peers.Peer(SocketAddresses.parse(member.address()), role(member), null));
+            } catch (IllegalArgumentException e) {
+                LOG.debug("{} is left out of raftify's answer", member, e);
+            }
+        }
+        return Bytes.of(dev.coracle.codec.Peers.of(peers).encode());
+    }
+
+    @Override
+    public void setPeers(Peers peers, Reply<Empty> reply) {
+        SortedMap<Long, String> addresses = Ids.byId();
+        for (Peer peer : peers.peers()) {
+            try {
+                addresses.put(peer.nodeId(), SocketAddresses.format(SocketAddresses.parse(peer.addr())));
+            } catch (IllegalArgumentException e) {
+                reply.failed("peers: node " + Long.toUnsignedString(peer.nodeId()) + ": " + e.getMessage());
+                return;
+            }
+        }
+        if (protocol.learn(addresses)) {
+            reply.done(new Empty());
+        } else {
+            reply.failed("the members of this cluster, with their addresses, come from its log; use ChangeConfig");
+        }
+    }
+
+    @Override
+    public void leaveJoint(Reply<Empty> reply) {
+        lead(new LeaveJointTask(), nothing -> reply.done(new Empty()), failure -> reply.failed(failure.text()));
+    }
+
+    @Override
+    public void debugNode(Reply<DebugNodeResponse> reply) {
+        localStatus.status(
+                deadlineNanos(),
+                Replies.of(
+                        status -> reply.done(new DebugNodeResponse(status.toJson())),
+                        failure -> reply.failed(failure.text())));
+    }
+
+    @Override
+    public void createSnapshot(Reply<Empty> reply) {
+        snapshots.take(
+                deadlineNanos(), Replies.of(index -> reply.done(new Empty()), failure -> reply.failed(failure.text())));
+    }
+}

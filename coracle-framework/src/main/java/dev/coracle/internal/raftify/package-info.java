@@ -1,0 +1,10 @@
+/**
+ * Everything that raft-rs's dialect does differently, and raftify's service.
+ *
+ * <p>May use the API's values and interfaces, and the internal packages up to {@code client} in the order of
+ * ARCHITECTURE.md. Internal: not covered by the API's compatibility promise.
+ */
+@NullMarked
+package dev.coracle.internal.raftify;
+
+import org.jspecify.annotations.NullMarked;

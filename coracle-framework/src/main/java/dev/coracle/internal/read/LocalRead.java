@@ -1,0 +1,63 @@
+package dev.coracle.internal.read;
+
+import dev.coracle.internal.application.ApplicationCode;
+import dev.coracle.internal.request.OverrunWatchdog;
+import dev.coracle.internal.request.PendingRequests;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import dev.coracle.raft.RawNode;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Runs a query on this member's state machine when the node allows the read. */
+final class LocalRead<S, T extends @Nullable Object> implements Reply<Long>, OverrunWatchdog.Request {
+    private final S machine;
+    private final Function<? super S, ? extends T> query;
+    private final long deadlineNanos;
+    private final OverrunWatchdog overruns;
+    private final PendingRequests.Request<T> answer;
+
+    LocalRead(
+            S machine,
+            Function<? super S, ? extends T> query,
+            long deadlineNanos,
+            OverrunWatchdog overruns,
+            PendingRequests.Request<T> answer) {
+        this.machine = machine;
+        this.query = query;
+        this.deadlineNanos = deadlineNanos;
+        this.overruns = overruns;
+        this.answer = answer;
+    }
+
+    @Override
+    public void done(Long index) {
+        overruns.enter(this);
+        try {
+            T result = ApplicationCode.call(query, machine);
+            if (overruns.exit(this)) {
+                answer.done(result);
+            }
+        } catch (ApplicationCode.FailedException e) {
+            if (overruns.exit(this)) {
+                answer.threw(e);
+            }
+        }
+    }
+
+    @Override
+    public void failed(Failure failure) {
+        answer.readFailed(failure, deadlineNanos);
+    }
+
+    @Override
+    public long deadlineNanos() {
+        return deadlineNanos;
+    }
+
+    @Override
+    public void overran() {
+        failed(new Failure(
+                Failure.Kind.TIMED_OUT, RawNode.NONE, "the query has not returned in time; it must not block"));
+    }
+}

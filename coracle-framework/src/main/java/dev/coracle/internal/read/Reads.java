@@ -1,0 +1,151 @@
+package dev.coracle.internal.read;
+
+import dev.coracle.Caller;
+import dev.coracle.Consistency;
+import dev.coracle.Member;
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.future.Promise;
+import dev.coracle.internal.local.MemberView;
+import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.request.PendingRequests;
+import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.settings.Timing;
+import dev.coracle.node.Failure;
+import dev.coracle.node.RaftNode;
+import dev.coracle.node.Reply;
+import dev.coracle.raft.RawNode;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** The application's reads of a member's state machine, and the waits that are built on reads. Thread-safe. */
+public final class Reads<S> {
+
+    private final S machine;
+    private final NodeSlot node;
+    private final PendingRequests requests;
+    private final MemberView view;
+    private final Caller caller;
+    private final RequestTimer timer;
+    private final Timing timing;
+
+    public Reads(
+            S machine,
+            NodeSlot node,
+            PendingRequests requests,
+            MemberView view,
+            Caller caller,
+            RequestTimer timer,
+            Timing timing) {
+        this.machine = machine;
+        this.node = node;
+        this.requests = requests;
+        this.view = view;
+        this.caller = caller;
+        this.timer = timer;
+        this.timing = timing;
+    }
+
+    public <T extends @Nullable Object> CompletableFuture<T> read(
+            Consistency consistency, Function<? super S, ? extends T> query, Duration timeout) {
+        return read(query, timeout, (running, deadlineNanos, reply) -> {
+            switch (consistency) {
+                case LINEARIZABLE -> running.read(deadlineNanos, reply);
+                case LEASE -> running.leaseRead(deadlineNanos, reply);
+                case STALE -> running.staleRead(deadlineNanos, reply);
+            }
+        });
+    }
+
+    public <T extends @Nullable Object> CompletableFuture<T> readAt(
+            long index, Function<? super S, ? extends T> query) {
+        return read(
+                query,
+                requests.timeout(),
+                (running, deadlineNanos, reply) -> running.readAt(index, deadlineNanos, reply));
+    }
+
+    /** A way to ask the node when it may be read. */
+    private interface ReadRequest {
+        void ask(RaftNode node, long deadlineNanos, Reply<Long> reply);
+    }
+
+    private <T extends @Nullable Object> CompletableFuture<T> read(
+            Function<? super S, ? extends T> query, Duration timeout, ReadRequest request) {
+        long deadlineNanos = requests.deadline(timeout);
+        Promise<T> promise = requests.newPromise();
+        PendingRequests.Request<T> answer = requests.newRead(promise);
+        if (!answer.isAdmitted()) {
+            return promise;
+        }
+        RaftNode running = node.get();
+        if (running == null) {
+            answer.failed(node.notRunning());
+            return promise;
+        }
+        request.ask(
+                running,
+                deadlineNanos,
+                new LocalRead<S, T>(
+                        machine, query, deadlineNanos, requests.route().overruns(), answer));
+        return promise;
+    }
+
+    @SuppressWarnings("NullAway") // The checker does not see that a value of Void is null.
+    public CompletableFuture<@Nullable Void> awaitAppliedEverywhere(long index) {
+        long deadlineNanos = requests.deadline(requests.timeout());
+        Promise<@Nullable Void> promise = requests.newPromise();
+        PendingRequests.Request<@Nullable Void> answer = requests.newRequest(promise, PendingRequests.REQUEST_BYTES);
+        if (answer.isAdmitted()) {
+            new AppliedEverywhere(node, view, caller, timing, index, deadlineNanos, new Reply<>() {
+                        @Override
+                        public void done(Done done) {
+                            answer.done(null);
+                        }
+
+                        @Override
+                        public void failed(Failure failure) {
+                            answer.readFailed(failure, deadlineNanos);
+                        }
+                    })
+                    .ask();
+        }
+        return promise;
+    }
+
+    public CompletableFuture<Member> awaitLeader() {
+        Promise<Member> promise = requests.newPromise();
+        awaitLeader(requests.deadline(requests.timeout()), requests.newRequest(promise, 0));
+        return promise;
+    }
+
+    private void awaitLeader(long deadlineNanos, PendingRequests.Request<Member> answer) {
+        Reply<Long> reply = new Reply<>() {
+            @Override
+            public void done(Long index) {
+                Member leader = view.leader(RawNode.NONE);
+                if (leader != null) {
+                    answer.done(leader);
+                } else {
+                    failed(new Failure(Failure.Kind.NO_LEADER, RawNode.NONE, "the leader's address is not known yet"));
+                }
+            }
+
+            @Override
+            public void failed(Failure failure) {
+                if (node.hasStopped() || timing.nanoTime() - deadlineNanos >= 0) {
+                    answer.readFailed(failure, deadlineNanos);
+                    return;
+                }
+                timer.schedule(() -> awaitLeader(deadlineNanos, answer), timing.tickNanos());
+            }
+        };
+        RaftNode running = node.get();
+        if (running == null) {
+            reply.failed(node.notRunning());
+        } else {
+            running.read(deadlineNanos, reply);
+        }
+    }
+}

@@ -1,0 +1,38 @@
+package dev.coracle.internal.records;
+
+import java.util.HashMap;
+import java.util.Map;
+
+/** An enum: the name of a constant as a text. */
+public final class EnumType extends ValueType.Reference {
+    private final Class<?> type;
+    private final Map<String, Object> constants = new HashMap<>();
+
+    public EnumType(Class<?> type) {
+        this.type = type;
+        for (Object constant : type.getEnumConstants()) {
+            constants.put(((Enum<?>) constant).name(), constant);
+        }
+    }
+
+    @Override
+    void writeValue(Object value, ValueWriter out) {
+        out.text(((Enum<?>) value).name());
+    }
+
+    @Override
+    Object readValue(int size, ValueReader in) {
+        return constant(in.text(size));
+    }
+
+    /** The constant of a name. */
+    public Object constant(String name) {
+        Object constant = constants.get(name);
+        if (constant == null) {
+            throw new IllegalArgumentException(
+                    type.getSimpleName() + ": there is no constant " + name
+                            + ": update this node if a later version has it; a constant that was renamed or removed must come back");
+        }
+        return constant;
+    }
+}

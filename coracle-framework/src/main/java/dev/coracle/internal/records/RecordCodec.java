@@ -1,0 +1,75 @@
+package dev.coracle.internal.records;
+
+import dev.coracle.Codec;
+import java.util.Objects;
+
+/**
+ * Records and sealed interfaces of records, by {@link Codec#records}.
+ *
+ * <p>The bytes say no more than the types cannot know. There are two kinds of numbers: those of 64 bits, with the highest
+ * byte first, and short ones, which are written in groups of seven bits with the lowest group first; the highest bit of a
+ * byte says that another one follows. A size is the short number that is greater by one, so that 0 is left for {@code null}.
+ * An integer is a short number, with 0, -1, 1, -2 as 0, 1, 2, 3.
+ *
+ * <table>
+ *   <caption>The bytes of each type</caption>
+ *   <tr><th>type</th><th>bytes</th></tr>
+ *   <tr><td>{@code byte}, {@code short}, {@code int}, {@code long}, {@code char}</td><td>an integer</td></tr>
+ *   <tr><td>{@code boolean}</td><td>the integer 0 or 1</td></tr>
+ *   <tr><td>{@code float}, {@code double}</td><td>64 bits, as a {@code double}</td></tr>
+ *   <tr><td>a box</td><td>size 0, and the primitive value</td></tr>
+ *   <tr><td>{@code String}</td><td>size, and UTF-8</td></tr>
+ *   <tr><td>{@code byte[]}</td><td>size, and the bytes</td></tr>
+ *   <tr><td>{@code BigInteger}</td><td>size, and the bytes of its two's complement, the highest first</td></tr>
+ *   <tr><td>{@code BigDecimal}</td><td>the unscaled value as a {@code BigInteger}, and the scale as an integer</td></tr>
+ *   <tr><td>{@code Instant}, {@code Duration}</td><td>size 0, and the integers of seconds and nanoseconds</td></tr>
+ *   <tr><td>{@code LocalDate}</td><td>size 0, and the integer of days since 1970-01-01</td></tr>
+ *   <tr><td>{@code UUID}</td><td>size 0, and two times 64 bits</td></tr>
+ *   <tr><td>{@code List}</td><td>size, and the elements</td></tr>
+ *   <tr><td>{@code Set}</td><td>size, and the elements in the order of their bytes, which are compared unsigned</td></tr>
+ *   <tr><td>{@code Map}</td><td>as a set of entries, each a key and a value</td></tr>
+ *   <tr><td>{@code Optional}</td><td>as a list of at most one element</td></tr>
+ *   <tr><td>an enum</td><td>the name of the constant as a {@code String}</td></tr>
+ *   <tr><td>a record</td><td>size, and so many of its components; those behind them have their initial values</td></tr>
+ *   <tr><td>a sealed interface</td><td>the simple name of the record or enum as a {@code String}, and the value</td></tr>
+ * </table>
+ *
+ * <p>Bytes that begin with 0 are kept for a later format: the value as a whole is never {@code null}.
+ */
+public final class RecordCodec<T> implements Codec<T> {
+    private final Class<T> type;
+    private final ValueType values;
+
+    public RecordCodec(Class<T> type) {
+        if (!type.isRecord() && !(type.isInterface() && type.isSealed())) {
+            throw new IllegalArgumentException(type.getTypeName() + ": it must be a record or a sealed interface");
+        }
+        this.type = type;
+        this.values = new ValueTypes().of(type, type.getSimpleName());
+    }
+
+    @Override
+    public byte[] encode(T value) {
+        ValueWriter out = new ValueWriter();
+        values.write(Objects.requireNonNull(value, type.getSimpleName()), out);
+        return out.toByteArray();
+    }
+
+    @Override
+    public T decode(byte[] bytes) {
+        ValueReader in = new ValueReader(bytes);
+        Object value;
+        try {
+            value = values.read(in);
+            ValueTypes.require(in.atEnd(), "more bytes follow its end");
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(
+                    type.getSimpleName() + " of " + bytes.length + " bytes: " + e.getMessage(), e);
+        }
+        if (value == null) {
+            throw new IllegalArgumentException(type.getSimpleName()
+                    + ": its format is not known here: update this node if a later version wrote it");
+        }
+        return type.cast(value);
+    }
+}

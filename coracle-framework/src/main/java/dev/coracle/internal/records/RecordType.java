@@ -1,0 +1,128 @@
+package dev.coracle.internal.records;
+
+import java.lang.invoke.MethodHandle;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.MethodType;
+import java.lang.reflect.AccessibleObject;
+import java.lang.reflect.Constructor;
+import java.lang.reflect.RecordComponent;
+import java.lang.reflect.UndeclaredThrowableException;
+import java.util.Arrays;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A record: its components in their order, whose number is the size. Those at the end that have the initial values of
+ * their types are left out, so that versions which do not know them yet can read the rest.
+ */
+final class RecordType extends ValueType.Reference {
+    private static final MethodHandles.Lookup LOOKUP = MethodHandles.lookup();
+    private static final MethodType CALL = MethodType.methodType(Object.class, Object.class);
+
+    private final Class<?> type;
+    private final RecordComponent[] components;
+    private final ValueType[] types;
+    private final MethodHandle[] accessors;
+
+    /** From an array with the values of all components. */
+    private final MethodHandle constructor;
+
+    RecordType(Class<?> type) {
+        this.type = type;
+        components = type.getRecordComponents();
+        types = new ValueType[components.length];
+        accessors = new MethodHandle[components.length];
+        Class<?>[] parameters =
+                Arrays.stream(components).map(RecordComponent::getType).toArray(Class<?>[]::new);
+        try {
+            for (int i = 0; i < components.length; i++) {
+                accessors[i] = LOOKUP.unreflect(accessible(components[i].getAccessor()))
+                        .asType(CALL);
+            }
+            Constructor<?> canonical = accessible(type.getDeclaredConstructor(parameters));
+            constructor = LOOKUP.unreflectConstructor(canonical)
+                    .asSpreader(Object[].class, components.length)
+                    .asType(CALL);
+        } catch (NoSuchMethodException | IllegalAccessException e) {
+            throw new IllegalArgumentException(type.getSimpleName() + ": its constructor cannot be called", e);
+        }
+    }
+
+    private <M extends AccessibleObject> M accessible(M member) {
+        if (!member.trySetAccessible()) {
+            Module here = RecordType.class.getModule();
+            throw new IllegalArgumentException(type.getSimpleName() + ": its module must let it be read, by \"opens "
+                    + type.getPackageName() + (here.isNamed() ? " to " + here.getName() : "")
+                    + ";\" in the module-info of "
+                    + type.getModule().getName());
+        }
+        return member;
+    }
+
+    /** Finds the types of the components, which may contain this one. */
+    void resolve(ValueTypes all) {
+        for (int i = 0; i < types.length; i++) {
+            types[i] = all.of(components[i].getGenericType(), name(i));
+        }
+    }
+
+    private String name(int component) {
+        return type.getSimpleName() + "." + components[component].getName();
+    }
+
+    @Override
+    void writeValue(Object value, ValueWriter out) {
+        @Nullable Object[] values = new Object[types.length];
+        for (int i = 0; i < types.length; i++) {
+            values[i] = call(accessors[i], value);
+        }
+        int count = types.length;
+        while (count > 0 && types[count - 1].isInitial(values[count - 1])) {
+            count--;
+        }
+        out.enter();
+        out.size(count);
+        for (int i = 0; i < count; i++) {
+            try {
+                types[i].write(values[i], out);
+            } catch (IllegalArgumentException e) {
+                throw new IllegalArgumentException(name(i) + ": " + e.getMessage(), e);
+            }
+        }
+        out.leave();
+    }
+
+    @Override
+    Object readValue(int size, ValueReader in) {
+        if (size > types.length) {
+            throw new IllegalArgumentException(type.getSimpleName() + ": the bytes have " + size
+                    + " components, and this version knows " + types.length + ": update this node");
+        }
+        in.enter();
+        @Nullable Object[] values = new Object[types.length];
+        for (int i = 0; i < types.length; i++) {
+            try {
+                values[i] = i < size ? types[i].read(in) : types[i].initial();
+            } catch (RuntimeException e) {
+                throw new IllegalArgumentException(name(i) + ": " + e.getMessage(), e);
+            }
+        }
+        in.leave();
+        try {
+            return Objects.requireNonNull(call(constructor, values));
+        } catch (RuntimeException e) {
+            throw new IllegalArgumentException(
+                    type.getSimpleName() + ": its constructor refuses what was read: " + e, e);
+        }
+    }
+
+    private static @Nullable Object call(MethodHandle method, Object argument) {
+        try {
+            return (Object) method.invokeExact(argument);
+        } catch (RuntimeException | Error e) {
+            throw e;
+        } catch (Throwable e) {
+            throw new UndeclaredThrowableException(e);
+        }
+    }
+}

@@ -1,0 +1,127 @@
+package dev.coracle.internal.request;
+
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.rpc.Calls;
+import dev.coracle.internal.settings.Timing;
+import dev.coracle.node.Failure;
+import dev.coracle.raft.RawNode;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** A member's own way to the leader: itself, or the member that it follows. */
+public final class MemberRoute extends Route {
+    private final NodeSlot node;
+    private final Supplier<@Nullable TaskContext> context;
+    private final ForeignLeaders foreign;
+    private final RequestTimer timer;
+    private final Timing timing;
+
+    public MemberRoute(
+            NodeSlot node,
+            Supplier<@Nullable TaskContext> context,
+            ForeignLeaders foreign,
+            RequestTimer timer,
+            Timing timing) {
+        this.node = node;
+        this.context = context;
+        this.foreign = foreign;
+        this.timer = timer;
+        this.timing = timing;
+    }
+
+    @Override
+    public long nanoTime() {
+        return timing.nanoTime();
+    }
+
+    @Override
+    public long firstTryNanos() {
+        return 2 * timing.electionNanos();
+    }
+
+    @Override
+    public void schedule(Runnable task, long delayNanos) {
+        timer.schedule(task, delayNanos);
+    }
+
+    @Override
+    public boolean hasStopped() {
+        return node.hasStopped();
+    }
+
+    @Override
+    public Failure notRunning() {
+        return node.notRunning();
+    }
+
+    @Override
+    public boolean knowsLeader(long expected) {
+        return node.leader() == expected && expected != node.id();
+    }
+
+    @Override
+    public <T extends @Nullable Object> void send(Attempt<T> attempt, long leftNanos) {
+        TaskContext local = context.get();
+        if (local == null) {
+            attempt.failed(notRunning());
+            return;
+        }
+
+        long leader = local.node().view().leader();
+        if (leader == node.id() || leader == RawNode.NONE) {
+            // Without a leader the node keeps it until there is one.
+            attempt.task().perform(local, attempt.tryDeadlineNanos(), attempt);
+        } else {
+            forward(attempt, local, leader, leftNanos);
+        }
+    }
+
+    /**
+     * Passes the request of a client or joiner to the leader, once, and returns the answer in the format of {@link TaskCodec}. The
+     * sender repeats it if need be: unlike this member, which may be cut off, it can turn to another one.
+     */
+    public CompletableFuture<byte[]> relay(LeaderTask<?> task, TaskContext local, long leftNanos) {
+        long leader = node.leader();
+        String address = leader == RawNode.NONE ? null : local.contacts().addressOf(leader);
+        if (address == null) {
+            return CompletableFuture.completedFuture(TaskCodec.failure(
+                    new Failure(Failure.Kind.NO_LEADER, leader, Ids.nameOf(node.id()) + " knows no leader")));
+        }
+        byte[] request = TaskCodec.request(task, false, Attempt.lessMargin(leftNanos));
+        return Calls.send(local.caller(), 0, address, task.kind(), request, Duration.ofNanos(leftNanos))
+                .exceptionally(error -> TaskCodec.failure(Calls.leaderFailure(error, leader)));
+    }
+
+    private <T extends @Nullable Object> void forward(
+            Attempt<T> attempt, TaskContext local, long leader, long leftNanos) {
+        String address = local.contacts().addressOf(leader);
+        if (address == null) {
+            attempt.failed(new Failure(
+                    Failure.Kind.NO_LEADER, leader, "the address of " + Ids.nameOf(leader) + " is not known yet"));
+            return;
+        }
+        LeaderTask<T> task = attempt.task();
+        if (foreign.forward(attempt, leader, address)) {
+            return;
+        }
+        byte[] request = TaskCodec.request(task, false, Attempt.lessMargin(leftNanos));
+        try {
+            var unused = local.caller()
+                    .call(address, task.kind(), request, Duration.ofNanos(leftNanos))
+                    .whenComplete((answer, error) -> {
+                        if (error != null && foreign.recognize(error, address)) {
+                            attempt.begin();
+                        } else if (error != null) {
+                            attempt.failed(Calls.leaderFailure(error, leader));
+                        } else {
+                            attempt.answered(answer, leader);
+                        }
+                    });
+        } catch (IllegalArgumentException e) {
+            attempt.failed(new Failure(Failure.Kind.NO_LEADER, leader, String.valueOf(e.getMessage())));
+        }
+    }
+}

@@ -1,0 +1,67 @@
+package dev.coracle.internal.request;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Keeps the deadlines of requests whose last step is application code: a query, or the decoding of a result. The node or the
+ * transport has answered by then, and no longer watches the time. One periodic check serves all requests.
+ */
+public final class OverrunWatchdog {
+    private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    /** A request that runs application code. */
+    public interface Request {
+        long deadlineNanos();
+
+        /** Fails the request, since its code did not return before the deadline or the stop. */
+        void overran();
+    }
+
+    private final Route route;
+
+    /** At most one for each thread. Whoever removes a request answers it. Guarded by this, like {@link #scheduled}. */
+    private final List<Request> running = new ArrayList<>();
+
+    private boolean scheduled;
+
+    OverrunWatchdog(Route route) {
+        this.route = route;
+    }
+
+    /** Called before the application's code. */
+    public void enter(Request request) {
+        synchronized (this) {
+            running.add(request);
+            if (scheduled || route.hasStopped()) {
+                return;
+            }
+            scheduled = true;
+        }
+        route.schedule(this::check, CHECK_NANOS);
+    }
+
+    /** Called after the application's code; false if the request has failed meanwhile. */
+    public synchronized boolean exit(Request request) {
+        return running.remove(request);
+    }
+
+    /** Fails the requests that are overdue, or all if the route has stopped. */
+    public void check() {
+        List<Request> overdue;
+        boolean again;
+        synchronized (this) {
+            overdue = running.stream()
+                    .filter(request -> route.hasStopped() || route.nanoTime() - request.deadlineNanos() >= 0)
+                    .toList();
+            running.removeAll(overdue);
+            again = !running.isEmpty();
+            scheduled = again;
+        }
+        overdue.forEach(Request::overran);
+        if (again) {
+            route.schedule(this::check, CHECK_NANOS);
+        }
+    }
+}

@@ -1,0 +1,64 @@
+package dev.coracle.internal.rpc;
+
+import dev.coracle.Member;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.raft.RawNode;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The members of a cluster, for its clients.
+ *
+ * @param leader the one that leads; {@link RawNode#NONE} if none is known to
+ * @param cluster {@link ClusterIdentity#UNKNOWN} from older members, whose list ends before it
+ */
+public record MemberList(long leader, List<Member> members, ClusterIdentity cluster) {
+    private static final Member.Role[] ROLES = {Member.Role.LEADER, Member.Role.VOTER, Member.Role.LEARNER};
+
+    /** A member's least bytes: id, role and the length of its address. */
+    private static final int MIN_BYTES = Long.BYTES + 1 + Integer.BYTES;
+
+    /** Where the leader listens; empty if that is not known. */
+    public String leaderAddress() {
+        return members.stream()
+                .filter(member -> member.id() == leader)
+                .map(Member::address)
+                .findFirst()
+                .orElse("");
+    }
+
+    public boolean isFromOlderMember() {
+        return cluster.id() == 0;
+    }
+
+    public byte[] encode() {
+        ByteWriter out = new ByteWriter().int64(leader).int32(members.size());
+        for (Member member : members) {
+            out.int64(member.id()).int8(List.of(ROLES).indexOf(member.role())).text(member.address());
+        }
+        return out.int64(cluster.id()).text(cluster.name()).toByteArray();
+    }
+
+    /** Reads a list; later versions may write more behind it. */
+    static MemberList decode(byte[] bytes) throws MalformedException {
+        ByteReader in = new ByteReader(bytes);
+        long leader = in.int64("leader");
+        List<Member> members = new ArrayList<>();
+        for (int i = in.count("members", MIN_BYTES); i > 0; i--) {
+            long id = in.int64("id");
+            int role = in.int8("role");
+            ByteReader.require(role < ROLES.length, "role", role + " is not known here");
+            ByteReader.require(
+                    id != 0 && !RawNode.isLocalThread(id), "id", Long.toUnsignedString(id) + " is no member's");
+            members.add(new Member(id, in.text("address"), ROLES[role]));
+        }
+        byte[] rest = in.rest();
+        ByteReader tail = new ByteReader(rest);
+        ClusterIdentity cluster = rest.length == 0
+                ? ClusterIdentity.UNKNOWN
+                : new ClusterIdentity(tail.int64("clusterId"), tail.text("clusterName"));
+        return new MemberList(leader, List.copyOf(members), cluster);
+    }
+}

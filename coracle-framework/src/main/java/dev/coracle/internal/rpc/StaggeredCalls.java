@@ -1,0 +1,71 @@
+package dev.coracle.internal.rpc;
+
+import dev.coracle.World;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/**
+ * Asks a list of addresses in order until one succeeds. The next address is asked as soon as the previous one fails or has been
+ * silent for a short time; earlier calls stay open and can still win.
+ */
+public final class StaggeredCalls<T> {
+    /** How long an address that should answer at once may delay the next one. */
+    public static final long STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+    private final World.Worker worker;
+    private final List<String> addresses;
+    private final long stepNanos;
+    private final Function<String, CompletableFuture<T>> call;
+    private final CompletableFuture<T> result = new CompletableFuture<>();
+
+    // Confined to the worker.
+    private int asked;
+    private int failed;
+
+    private StaggeredCalls(
+            World.Worker worker, List<String> addresses, long stepNanos, Function<String, CompletableFuture<T>> call) {
+        this.worker = worker;
+        this.addresses = List.copyOf(addresses);
+        this.stepNanos = stepNanos;
+        this.call = call;
+    }
+
+    /**
+     * Returns the first success, or the last failure if all addresses fail. Calls start, and the future completes, on the
+     * worker. Once the future is completed or cancelled, no further address is asked.
+     */
+    public static <T> CompletableFuture<T> first(
+            World.Worker worker, List<String> addresses, long stepNanos, Function<String, CompletableFuture<T>> call) {
+        if (addresses.isEmpty()) {
+            return CompletableFuture.failedFuture(new IOException("there is no address to ask"));
+        }
+        StaggeredCalls<T> calls = new StaggeredCalls<>(worker, addresses, stepNanos, call);
+        worker.execute(() -> calls.ask(0));
+        return calls.result;
+    }
+
+    private void ask(int position) {
+        if (position != asked || position == addresses.size() || result.isDone()) {
+            return;
+        }
+        asked++;
+        worker.schedule(() -> ask(position + 1), stepNanos);
+        // Composing turns the exception for an invalid address into a failure of that address.
+        var unused = CompletableFuture.completedFuture(addresses.get(position))
+                .thenCompose(call)
+                .whenCompleteAsync(
+                        (value, error) -> {
+                            if (error == null) {
+                                result.complete(value);
+                            } else if (++failed == addresses.size()) {
+                                result.completeExceptionally(error);
+                            } else {
+                                ask(position + 1);
+                            }
+                        },
+                        worker::execute);
+    }
+}

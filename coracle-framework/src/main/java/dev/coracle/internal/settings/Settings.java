@@ -1,0 +1,221 @@
+package dev.coracle.internal.settings;
+
+import dev.coracle.Codec;
+import dev.coracle.EntryFormatter;
+import dev.coracle.LogStoreFactory;
+import dev.coracle.Member;
+import dev.coracle.RaftListener;
+import dev.coracle.StateMachine;
+import dev.coracle.codec.Dialect;
+import dev.coracle.internal.base.HostAndPort;
+import dev.coracle.node.StorageObserver;
+import dev.coracle.transport.grpc.GrpcTransportConfig;
+import io.grpc.ChannelCredentials;
+import io.grpc.ServerCredentials;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/** How a member is to run: what a {@code RaftBuilder} collects. Not changed any more once a member runs by it. */
+public final class Settings<C, R extends @Nullable Object, S extends StateMachine<C, R>> implements Cloneable {
+    /** How an empty directory becomes a member. */
+    public sealed interface Mode {
+        /** As the only member of a new cluster, unless a companion at one of the addresses has a cluster already. */
+        record Create(List<String> companions) implements Mode {}
+
+        /** As a new member of a cluster that others run. */
+        record Join(List<String> addresses) implements Mode {}
+
+        /** As one of the members of a new cluster that all start with the same list. */
+        record Listed(List<Member> members) implements Mode {}
+    }
+
+    /** Joining takes several requests, an election perhaps, and a snapshot. */
+    private static final int START_TIMEOUTS = 6;
+
+    /** The most bytes of a message that a node of raftify takes, less what a message has besides its entries. */
+    private static final int MAX_RAFT_RS_ENTRY_BYTES = (4 << 20) - (64 << 10);
+
+    public final S machine;
+
+    /** What the node applies commands to: {@link #machine}, or an observer in front of it. */
+    public StateMachine<C, R> applied;
+
+    public final Codec<C> commands;
+    public final Codec<R> results;
+
+    /** How texts call a setting, by the name of its method in {@code RaftBuilder}. */
+    public UnaryOperator<String> names = UnaryOperator.identity();
+
+    public String raftAddress = "";
+
+    public @Nullable String advertiseAddress;
+
+    public @Nullable Path dataDirectory;
+
+    public boolean inMemory;
+
+    public @Nullable LogStoreFactory logStore;
+
+    public Mode mode = new Mode.Create(List.of());
+
+    /** Null leaves it to the cluster that is joined; a new one is native. */
+    public @Nullable Dialect dialect;
+
+    public long id;
+
+    /** The member whose place this one takes when it joins; 0 for none. */
+    public long replaces;
+
+    /** Whether this member stays a learner when it joins. */
+    public boolean learner;
+
+    public long priority;
+
+    public String clusterName = "default";
+    public Duration requestTimeout = Duration.ofSeconds(5);
+    public Duration tickInterval = Duration.ofMillis(100);
+    public int electionTicks = 10;
+    public int heartbeatTicks = 1;
+
+    /** 0 leaves it to the node, whose default also waits for the log to grow. */
+    public long snapshotEntries;
+
+    public long snapshotBytes = 64 << 20;
+    public boolean snapshotBytesGiven;
+    public Duration snapshotInterval = Duration.ZERO;
+    public int catchUpEntries = 5_000;
+    public boolean olderMembers;
+    public int maxSnapshotTransfers = GrpcTransportConfig.DEFAULT_MAX_SNAPSHOTS;
+    public long snapshotBytesPerSecond = GrpcTransportConfig.DEFAULT_SNAPSHOT_BYTES_PER_SECOND;
+    public int segmentBytes = 64_000_000;
+    public int maxEntryBytes = 1 << 20;
+    public long maxPendingBytes = 64 << 20;
+    public boolean requireData;
+
+    /** The cluster whose calls do not stop this founder; 0 for none. */
+    public long ignoreCluster;
+
+    public StorageObserver storageObserver = StorageObserver.NONE;
+
+    public final List<RaftListener> listeners = new ArrayList<>();
+    public boolean daemonThreads = true;
+
+    /** Runs the callbacks of futures; null for the world's executor. */
+    public @Nullable Executor callbackExecutor;
+
+    /** Refuses commands before they enter the log. */
+    public Consumer<? super C> commandCheck = command -> {};
+
+    public @Nullable EntryFormatter<C> formatter;
+
+    public @Nullable Function<? super S, String> snapshotFormatter;
+
+    public @Nullable ServerCredentials serverCredentials;
+
+    public @Nullable ChannelCredentials channelCredentials;
+
+    public boolean certificateRoles;
+
+    public Settings(S machine, Codec<C> commands, Codec<R> results) {
+        this.machine = machine;
+        this.applied = machine;
+        this.commands = commands;
+        this.results = results;
+    }
+
+    /** How texts call a setting. */
+    public String name(String setting) {
+        return names.apply(setting);
+    }
+
+    /** Checks a value. */
+    public void require(boolean holds, String setting, Object value, String rule) {
+        if (!holds) {
+            throw new IllegalArgumentException(name(setting) + ": " + value + " " + rule);
+        }
+    }
+
+    /** These settings as they are now. */
+    @SuppressWarnings("unchecked") // A clone has its original's type.
+    public Settings<C, R, S> copy() {
+        try {
+            return (Settings<C, R, S>) clone();
+        } catch (CloneNotSupportedException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    /** Checks what can only be checked of the whole. */
+    public void check() {
+        require(!raftAddress.isEmpty(), "raftAddress", "\"\"", "must be given, as host:port");
+        HostAndPort.require(name("raftAddress"), raftAddress, 0);
+        if (advertiseAddress != null) {
+            HostAndPort.require(name("advertiseAddress"), advertiseAddress, 1);
+        } else {
+            require(
+                    !HostAndPort.isWildcard(raftAddress),
+                    "raftAddress",
+                    raftAddress,
+                    "stands for every address of this machine: set " + name("advertiseAddress")
+                            + " to one that the others can use");
+        }
+        require(
+                inMemory || dataDirectory != null,
+                "dataDirectory",
+                "null",
+                "must be given, unless " + name("inMemory") + " is");
+        if (inMemory) {
+            String rule = "must not be given with " + name("inMemory") + ", which keeps nothing";
+            require(dataDirectory == null, "dataDirectory", String.valueOf(dataDirectory), rule);
+            require(logStore == null, "logStore", String.valueOf(logStore), rule);
+            require(!requireData, "requireData", true, rule);
+        }
+        require(
+                !certificateRoles || serverCredentials != null,
+                "certificateRoles",
+                true,
+                "must be given with " + name("tls") + ": certificates are shown there alone");
+        require(replaces == 0 || mode instanceof Mode.Join, "replaces", replaces, "must be given with " + name("join"));
+        require(!learner || mode instanceof Mode.Join, "learner", true, "must be given with " + name("join"));
+        if (dialect == Dialect.RAFT_RS) {
+            require(
+                    maxEntryBytes <= MAX_RAFT_RS_ENTRY_BYTES,
+                    "maxEntryBytes",
+                    maxEntryBytes,
+                    "must be at most " + MAX_RAFT_RS_ENTRY_BYTES
+                            + " in a cluster of raft-rs's dialect: raftify's nodes take no longer messages");
+        }
+        require(
+                electionTicks > heartbeatTicks && heartbeatTicks > 0,
+                "electionTicks",
+                electionTicks,
+                "must be greater than " + name("heartbeatTicks") + " " + heartbeatTicks + ", and that greater than 0");
+        require(
+                maxPendingBytes >= maxEntryBytes + 256L,
+                "maxPendingBytes",
+                maxPendingBytes,
+                "must be at least " + name("maxEntryBytes") + " " + maxEntryBytes + " and 256");
+    }
+
+    /** Where the start says that other members may listen. */
+    public List<String> namedAddresses() {
+        if (mode instanceof Mode.Join join) {
+            return join.addresses();
+        }
+        return mode instanceof Mode.Listed listed
+                ? listed.members().stream().map(Member::address).toList()
+                : ((Mode.Create) mode).companions();
+    }
+
+    /** How long joining may take. */
+    public long startTimeoutNanos() {
+        return requestTimeout.multipliedBy(START_TIMEOUTS).toNanos();
+    }
+}

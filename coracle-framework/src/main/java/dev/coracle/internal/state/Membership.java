@@ -1,0 +1,57 @@
+package dev.coracle.internal.state;
+
+import dev.coracle.Member;
+import dev.coracle.raft.ConfState;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/**
+ * The members as of an index.
+ *
+ * @param index where this was reached
+ * @param table what is known of them
+ * @param configuration what they decide
+ */
+public record Membership(long index, MemberTable table, ConfState configuration) {
+    public static final Membership NONE = new Membership(0, MemberTable.EMPTY, ConfState.EMPTY);
+
+    /** The members ascending by id. */
+    public List<Member> members(long leader) {
+        List<Member> members = new ArrayList<>();
+        table.members().forEach((id, known) -> members.add(new Member(id, known.address(), role(id, leader))));
+        return List.copyOf(members);
+    }
+
+    /** The members for people: {@code 1, 2; learners: 3}, and those that are about to go. */
+    public String text() {
+        StringBuilder text = new StringBuilder(ids(configuration.voters()));
+        if (!configuration.learners().isEmpty()) {
+            text.append("; learners: ").append(ids(configuration.learners()));
+        }
+        List<Long> leaving = configuration.votersOutgoing().stream()
+                .filter(id -> !configuration.voters().contains(id))
+                .toList();
+        if (!leaving.isEmpty()) {
+            text.append("; no voters soon: ").append(ids(leaving));
+        }
+        return text.toString();
+    }
+
+    private static String ids(List<Long> ids) {
+        return ids.stream()
+                .sorted(Long::compareUnsigned)
+                .map(Long::toUnsignedString)
+                .collect(Collectors.joining(", "));
+    }
+
+    private Member.Role role(long id, long leader) {
+        if (id == leader) {
+            return Member.Role.LEADER;
+        }
+        // Who leaves the voters in a joint configuration votes until it is left.
+        boolean votes = configuration.voters().contains(id)
+                || configuration.votersOutgoing().contains(id);
+        return votes ? Member.Role.VOTER : Member.Role.LEARNER;
+    }
+}

@@ -1,0 +1,93 @@
+package dev.coracle.internal.state;
+
+import dev.coracle.EntryInfo;
+import dev.coracle.Member;
+import dev.coracle.codec.EtcdConfChangeCodec;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.raft.Bytes;
+import dev.coracle.raft.ConfChangeCodec;
+import dev.coracle.raft.ConfChangeV2;
+import dev.coracle.raft.ConfState;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.util.List;
+import java.util.SortedMap;
+import org.jspecify.annotations.Nullable;
+
+/** Our own: commands in an {@link Envelope}, the framework's member table at the head of snapshots. */
+public final class NativeFormat implements LogFormat {
+    public static final NativeFormat INSTANCE = new NativeFormat();
+
+    private NativeFormat() {}
+
+    @Override
+    public ConfChangeCodec changes() {
+        return EtcdConfChangeCodec.INSTANCE;
+    }
+
+    @Override
+    public int overheadBytes() {
+        // The envelope, and the time in the context.
+        return Envelope.SESSION_OVERHEAD_BYTES + Long.BYTES;
+    }
+
+    @Override
+    public byte[] wrap(byte[] command) {
+        return Envelope.wrap(command);
+    }
+
+    @Override
+    public Envelope decode(byte[] data) throws MalformedException {
+        return Envelope.decode(data);
+    }
+
+    @Override
+    public byte @Nullable [] nextContext() {
+        return null;
+    }
+
+    @Override
+    public byte[] commandContext(long timeMillis) {
+        return ByteBuffer.allocate(Long.BYTES).putLong(timeMillis).array();
+    }
+
+    @Override
+    public EntryInfo entryInfo(long index, byte @Nullable [] context) {
+        // Later versions may write more behind the time.
+        return context == null || context.length < Long.BYTES
+                ? EntryInfo.of(index, null)
+                : EntryInfo.of(
+                        index, Instant.ofEpochMilli(ByteBuffer.wrap(context).getLong()));
+    }
+
+    @Override
+    public void applied(byte @Nullable [] context, @Nullable Object result) {}
+
+    @Override
+    public Bytes changeContext(List<MemberTable.Known> known) {
+        return MemberContext.encode(known);
+    }
+
+    @Override
+    public SortedMap<Long, MemberTable.Known> news(ConfChangeV2 change) throws MalformedException {
+        return MemberContext.decode(change);
+    }
+
+    @Override
+    public void writeHead(SnapshotHead head, OutputStream out) throws IOException {
+        head.write(out);
+    }
+
+    @Override
+    public SnapshotHead readHead(InputStream in, ConfState configuration, MemberTable before) throws IOException {
+        return SnapshotHead.read(in);
+    }
+
+    @Override
+    public ConfState initialConfiguration(List<Member> firstMembers) {
+        return ConfState.EMPTY;
+    }
+}

@@ -1,0 +1,285 @@
+package dev.coracle.internal.state;
+
+import dev.coracle.Codec;
+import dev.coracle.CommandRefusedException;
+import dev.coracle.EntryFormatter;
+import dev.coracle.EntryInfo;
+import dev.coracle.StateMachine;
+import dev.coracle.internal.application.ApplicationCode;
+import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.node.Failure;
+import dev.coracle.raft.Check;
+import dev.coracle.raft.ConfChangeV2;
+import dev.coracle.raft.ConfState;
+import dev.coracle.raft.RawNode;
+import dev.coracle.raft.SnapshotMetadata;
+import java.io.FilterOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.util.SortedMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The state that is replicated: the application's state machine, and the framework's member table and sessions beside
+ * it. All but {@link #membership} belongs to the applier.
+ */
+public final class Replica<C, R extends @Nullable Object> implements dev.coracle.node.StateMachine {
+
+    /** A stream that whoever writes the state may close, as a wrapper around it would, without ending the snapshot. */
+    private static final class Unclosed extends FilterOutputStream {
+        Unclosed(OutputStream out) {
+            super(out);
+        }
+
+        @Override
+        public void write(byte[] bytes, int offset, int length) throws IOException {
+            out.write(bytes, offset, length);
+        }
+
+        @Override
+        public void close() throws IOException {
+            flush();
+        }
+    }
+
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+
+    private final StateMachine<C, R> machine;
+    private final Codec<C> commands;
+    private final Function<R, byte[]> encodeResult;
+    private final Sessions sessions = new Sessions();
+    private final HashChain hash = new HashChain();
+    private final @Nullable EntryFormatter<C> formatter;
+    private final @Nullable Supplier<String> stateText;
+    private final LogFormat format;
+    private final boolean olderMembers;
+    private volatile Membership membership = Membership.NONE;
+    private Consumer<Membership> onMembership = members -> {};
+
+    /**
+     * @param stateText prints the machine's state, or null if nothing of it may be printed
+     * @param olderMembers whether snapshots are for members of versions before client sessions, as long as they can be
+     */
+    public Replica(
+            StateMachine<C, R> machine,
+            Codec<C> commands,
+            Codec<R> results,
+            @Nullable EntryFormatter<C> formatter,
+            @Nullable Supplier<String> stateText,
+            LogFormat format,
+            boolean olderMembers) {
+        this.machine = machine;
+        this.commands = commands;
+        this.encodeResult = results::encode;
+        this.formatter = formatter;
+        this.stateText = stateText;
+        this.format = format;
+        this.olderMembers = olderMembers;
+    }
+
+    /** The rolling hash of what was applied. */
+    public HashChain hash() {
+        return hash;
+    }
+
+    /** Whether there may be members of versions before client sessions. */
+    public boolean hasOlderMembers() {
+        return olderMembers;
+    }
+
+    /**
+     * Sets the membership before the first entry. Called before the applier runs.
+     *
+     * @param listener is told of new members, addresses and incarnations, on the applier thread
+     */
+    public void begin(Membership first, Consumer<Membership> listener) {
+        onMembership = listener;
+        membership = first;
+    }
+
+    /** The cluster's dialect. Any thread may call. */
+    public LogFormat format() {
+        return format;
+    }
+
+    /** The members as of the last entry applied. Any thread may call. */
+    public Membership membership() {
+        return membership;
+    }
+
+    @Override
+    public @Nullable Object apply(long index, long term, byte[] data) {
+        return apply(index, term, data, null);
+    }
+
+    @Override
+    public @Nullable Object apply(long index, long term, byte[] data, byte @Nullable [] context) {
+        Object result = apply(format.entryInfo(index, context), term, data);
+        format.applied(context, result);
+        return result;
+    }
+
+    private @Nullable Object apply(EntryInfo entry, long term, byte[] data) {
+        long index = entry.index();
+        if (sessions.isExpiryUncertain()) {
+            hash.addUncertain(index, term, data);
+        } else {
+            hash.add(index, term, data);
+        }
+        Envelope envelope;
+        try {
+            envelope = format.decode(data);
+        } catch (MalformedException e) {
+            throw Check.fail("entry %d cannot be read: %s", index, e.getMessage());
+        }
+        if (envelope instanceof Envelope.Command command) {
+            try {
+                return apply(entry, command.payload());
+            } catch (CommandRefusedException e) {
+                return new Failure(Failure.Kind.COMMAND_REFUSED, RawNode.NONE, e.getMessage());
+            }
+        }
+        if (envelope instanceof Envelope.InSession command) {
+            return apply(entry, command);
+        }
+        MemberTable table = membership.table();
+        if (envelope instanceof Envelope.ReserveId reserve) {
+            long id = table.nextId();
+            LOG.debug("id {} is reserved for {}", Long.toUnsignedString(id), reserve.address());
+            changed(index, table.withReserved(), membership.configuration());
+            return id;
+        }
+        if (envelope instanceof Envelope.RecordMember news) {
+            changed(index, table.withKnown(news.id(), news.address(), news.incarnation()), membership.configuration());
+            return null;
+        }
+        if (envelope instanceof Envelope.OpenSession open) {
+            return sessions.open(index, open.nonce());
+        }
+        if (envelope instanceof Envelope.CloseSession close) {
+            sessions.close(close.session());
+            return null;
+        }
+        throw Check.unreachable("an envelope that nobody applies");
+    }
+
+    /** Applies a command unless it was applied before. */
+    private Sessions.Outcome apply(EntryInfo entry, Envelope.InSession command) {
+        long index = entry.index();
+        Sessions.Outcome known = sessions.find(command);
+        if (known != null) {
+            LOG.debug("{}: {} is not applied: {}", index, command, known);
+            return known;
+        }
+        R result;
+        try {
+            result = apply(entry, command.payload());
+        } catch (CommandRefusedException e) {
+            sessions.refused(command, index);
+            return new Sessions.Outcome.Refused(Failure.Kind.COMMAND_REFUSED, e.getMessage());
+        }
+        remember(command, index, result);
+        return new Sessions.Outcome.Applied(result);
+    }
+
+    /** Records that a command is applied, whatever the codec does with its result. */
+    private void remember(Envelope.InSession command, long index, R result) {
+        try {
+            sessions.applied(command, index, ApplicationCode.call(encodeResult, result));
+        } catch (ApplicationCode.FailedException e) {
+            if (!(e.thrown() instanceof RuntimeException)) {
+                sessions.appliedWithUnknownSize(command, index);
+            } else if (result == null) {
+                sessions.appliedToNull(command, index);
+                return;
+            } else {
+                sessions.applied(command, index, null);
+            }
+            e.log("the result of entry " + index + " cannot be encoded; its command is applied");
+        }
+    }
+
+    private R apply(EntryInfo entry, byte[] payload) {
+        C command;
+        try {
+            command = commands.decode(payload);
+        } catch (IllegalArgumentException e) {
+            // Whoever proposed it could encode it, and every member must apply the same.
+            throw new IllegalStateException(
+                    "the command of entry " + entry.index()
+                            + " cannot be decoded; a newer version of the application may have"
+                            + " written it, then update this node",
+                    e);
+        }
+        if (LOG.isDebugEnabled()) {
+            String text = ApplicationCode.format(
+                    () -> formatter != null ? formatter.format(command) : payload.length + " bytes");
+            LOG.debug("apply {}: {}", entry.index(), text);
+        }
+        return machine.apply(command, entry);
+    }
+
+    @Override
+    public void configurationChanged(long index, ConfChangeV2 change, ConfState configuration) {
+        hash.addConfiguration(index, format.changes().encode(change));
+        SortedMap<Long, MemberTable.Known> news;
+        try {
+            news = format.news(change);
+        } catch (MalformedException e) {
+            throw Check.fail("the configuration change of entry %d cannot be read: %s", index, e.getMessage());
+        }
+        changed(index, membership.table().withConfiguration(configuration, news), configuration);
+    }
+
+    private void changed(long index, MemberTable table, ConfState configuration) {
+        Membership now = new Membership(index, table, configuration);
+        membership = now;
+        onMembership.accept(now);
+    }
+
+    @Override
+    public PinnedSnapshot snapshot() {
+        SnapshotHead head = new SnapshotHead(membership.table(), sessions.pin(), olderMembers ? null : hash.end());
+        StateMachine.PinnedState state = machine.snapshot();
+        if (stateText != null && LOG.isDebugEnabled()) {
+            LOG.debug("a snapshot is taken: {}", ApplicationCode.format(stateText));
+        }
+        return new PinnedSnapshot() {
+            @Override
+            public void writeTo(OutputStream out) throws IOException {
+                format.writeHead(head, out);
+                state.writeTo(new Unclosed(out));
+            }
+
+            @Override
+            public void close() {
+                state.close();
+            }
+        };
+    }
+
+    @Override
+    public void restore(SnapshotMetadata metadata, InputStream data) throws IOException {
+        SnapshotHead head = format.readHead(data, metadata.confState(), membership.table());
+        Check.that(
+                head.table().isOf(metadata.confState()),
+                "the snapshot at %d lists other members than its configuration has",
+                metadata.index());
+        machine.restore(data);
+        sessions.restore(head.sessions());
+        HashChain.Point point = head.hash();
+        // Of what came before nothing is known then, and members that know more cannot be compared with.
+        hash.restore(point == null ? new HashChain.Point(metadata.index(), metadata.index(), 0) : point);
+        if (stateText != null && LOG.isDebugEnabled()) {
+            LOG.debug("the snapshot at {} is restored: {}", metadata.index(), ApplicationCode.format(stateText));
+        }
+        changed(metadata.index(), head.table(), metadata.confState());
+    }
+}

@@ -1,0 +1,75 @@
+package dev.coracle.internal.status;
+
+import dev.coracle.MemberActivity;
+import dev.coracle.RaftException;
+import dev.coracle.node.NodeStatus;
+import dev.coracle.raft.RawNode;
+import dev.coracle.raft.RoleName;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicLongArray;
+
+/** Counts what happens to a member, for {@link MemberActivity}. */
+public final class ActivityCounters {
+    private static final RaftException.Kind[] KINDS = RaftException.Kind.values();
+
+    // The loop's.
+    private RoleName role = RoleName.FOLLOWER;
+    private long elections;
+    private long leaderChanges;
+
+    private volatile long leaderSinceNanos;
+    private final AtomicLongArray failedCommands = new AtomicLongArray(KINDS.length);
+    private final AtomicLong failedReads = new AtomicLong();
+
+    /** The member took a role. An election that begins with a question before the vote counts once. */
+    public void tookRole(RoleName newRole) {
+        if (newRole == RoleName.PRE_CANDIDATE || (newRole == RoleName.CANDIDATE && role != RoleName.PRE_CANDIDATE)) {
+            elections++;
+        }
+        role = newRole;
+    }
+
+    long leaderSinceNanos() {
+        return leaderSinceNanos;
+    }
+
+    public void leaderChanged(long leader, long nowNanos) {
+        leaderSinceNanos = nowNanos;
+        if (leader != RawNode.NONE) {
+            leaderChanges++;
+        }
+    }
+
+    /** A command of the application failed. Any thread may call. */
+    public void commandFailed(RaftException.Kind kind) {
+        failedCommands.incrementAndGet(kind.ordinal());
+    }
+
+    /** A read of the application failed. Any thread may call. */
+    public void readFailed() {
+        failedReads.incrementAndGet();
+    }
+
+    /** What has happened until now, beside what the node says of itself. Called on the loop. */
+    MemberActivity activity(NodeStatus status) {
+        Map<RaftException.Kind, Long> failed = new EnumMap<>(RaftException.Kind.class);
+        for (RaftException.Kind kind : KINDS) {
+            long count = failedCommands.get(kind.ordinal());
+            if (count > 0) {
+                failed.put(kind, count);
+            }
+        }
+        return new MemberActivity(
+                status.leaderCommit(),
+                status.pendingProposals(),
+                status.openRequestBytes(),
+                status.outstandingWrites(),
+                elections,
+                leaderChanges,
+                failed,
+                failedReads.get(),
+                status.unreadyReason());
+    }
+}

@@ -1,0 +1,96 @@
+package dev.coracle.internal.status;
+
+import dev.coracle.Member;
+import dev.coracle.MemberReport;
+import dev.coracle.RaftStatus;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.local.MemberView;
+import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.settings.Timing;
+import dev.coracle.node.RaftNode;
+import dev.coracle.node.Reply;
+import dev.coracle.raft.RawNode;
+import dev.coracle.raft.Status;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/** Collects a member's status, and its report for operators. */
+public final class LocalStatus {
+
+    private final NodeSlot node;
+    private final MemberView view;
+    private final DataDirectory directory;
+    private final ActivityCounters counters;
+    private final List<Supplier<List<String>>> warnings;
+    private final Timing timing;
+
+    public LocalStatus(
+            NodeSlot node,
+            MemberView view,
+            DataDirectory directory,
+            ActivityCounters counters,
+            List<Supplier<List<String>>> warnings,
+            Timing timing) {
+        this.node = node;
+        this.view = view;
+        this.directory = directory;
+        this.counters = counters;
+        this.warnings = warnings;
+        this.timing = timing;
+    }
+
+    /** Asks the node for all that it knows about itself. */
+    public void status(long deadlineNanos, Reply<RaftStatus> reply) {
+        RaftNode running = node.get();
+        if (running == null) {
+            reply.failed(node.notRunning());
+            return;
+        }
+        running.status(deadlineNanos, Replies.onDone(reply, status -> {
+            Status raft = status.raft();
+            reply.done(new RaftStatus(
+                    node.id(),
+                    raft.softState().role(),
+                    raft.hardState().term(),
+                    raft.hardState().vote(),
+                    raft.softState().leader(),
+                    raft.hardState().commit(),
+                    raft.applied(),
+                    status.firstIndex(),
+                    status.lastIndex(),
+                    status.snapshot().index(),
+                    status.syncs(),
+                    raft.configuration(),
+                    raft.progress(),
+                    view.members(),
+                    Stream.concat(warnings.stream().map(Supplier::get), Stream.of(status.warnings()))
+                            .flatMap(List::stream)
+                            .toList(),
+                    counters.activity(status)));
+        }));
+    }
+
+    /** What this member says of itself. Asks the system about the disk. */
+    public MemberReport report(RaftStatus status) {
+        Module module = LocalStatus.class.getModule();
+        String version = module.isNamed()
+                ? module.getDescriptor().rawVersion().orElse("")
+                : Objects.requireNonNullElse(LocalStatus.class.getPackage().getImplementationVersion(), "");
+        Member self = status.members().stream()
+                .filter(member -> member.id() == node.id())
+                .findFirst()
+                .orElseGet(() -> Member.voter(node.id(), directory.member().address()));
+        return StatusCall.of(self, status, version, leaderFor(), directory.usableBytes());
+    }
+
+    /** For how long the leader has been known that is known now. */
+    private Duration leaderFor() {
+        return node.leader() == RawNode.NONE
+                ? Duration.ZERO
+                : Duration.ofNanos(timing.nanoTime() - counters.leaderSinceNanos());
+    }
+}

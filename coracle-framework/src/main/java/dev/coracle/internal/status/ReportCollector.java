@@ -1,0 +1,58 @@
+package dev.coracle.internal.status;
+
+import dev.coracle.Caller;
+import dev.coracle.Member;
+import dev.coracle.MemberReport;
+import dev.coracle.RaftStatus;
+import dev.coracle.World;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.settings.Timing;
+import dev.coracle.node.Reply;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** Collects the reports of all members, on one of them. */
+public final class ReportCollector {
+
+    private final LocalStatus localStatus;
+    private final Caller caller;
+    private final World.Worker worker;
+    private final RequestTimer timer;
+    private final Timing timing;
+
+    public ReportCollector(
+            LocalStatus localStatus, Caller caller, World.Worker worker, RequestTimer timer, Timing timing) {
+        this.localStatus = localStatus;
+        this.caller = caller;
+        this.worker = worker;
+        this.timer = timer;
+        this.timing = timing;
+    }
+
+    public void collect(long deadlineNanos, Reply<List<MemberReport>> reply) {
+        localStatus.status(
+                deadlineNanos,
+                Replies.onDone(reply, status -> timer.schedule(() -> collectReports(status, deadlineNanos, reply), 0)));
+    }
+
+    private void collectReports(RaftStatus status, long deadlineNanos, Reply<List<MemberReport>> answer) {
+        List<CompletableFuture<MemberReport>> reports = new ArrayList<>();
+        for (Member member : status.members()) {
+            CompletableFuture<MemberReport> report =
+                    member.id() == status.id() ? new CompletableFuture<>() : StatusCall.ask(caller, member);
+            if (member.id() == status.id()) {
+                // The report asks the disk for its free space.
+                worker.execute(() -> report.complete(localStatus.report(status)));
+            }
+            timer.schedule(
+                    () -> report.complete(StatusCall.silent(member, "no answer in time")),
+                    Math.max(0, deadlineNanos - timing.nanoTime()));
+            reports.add(report);
+        }
+        var unused = CompletableFuture.allOf(reports.toArray(CompletableFuture[]::new))
+                .thenRun(() -> answer.done(
+                        reports.stream().map(CompletableFuture::join).toList()));
+    }
+}

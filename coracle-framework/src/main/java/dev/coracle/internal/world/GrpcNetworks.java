@@ -1,0 +1,103 @@
+package dev.coracle.internal.world;
+
+import dev.coracle.Caller;
+import dev.coracle.Network;
+import dev.coracle.World;
+import dev.coracle.transport.grpc.GrpcClient;
+import dev.coracle.transport.grpc.GrpcTransport;
+import dev.coracle.transport.grpc.GrpcTransportConfig;
+import dev.coracle.transport.grpc.RaftServiceClient;
+import io.grpc.ChannelCredentials;
+import io.grpc.InsecureChannelCredentials;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Connects members and clients through the gRPC transport. */
+public final class GrpcNetworks implements World.Networks {
+    @Override
+    public Network bind(World.Binding binding) throws IOException {
+        GrpcTransportConfig.Builder config = GrpcTransportConfig.builder()
+                .id(binding.id())
+                .clusterId(binding.clusterId())
+                .incarnation(binding.incarnation())
+                .dialect(binding.dialect())
+                .listenAddress(binding.listenAddress())
+                .snapshots(binding.snapshots())
+                .maxIncomingSnapshots(binding.maxSnapshotTransfers())
+                .maxOutgoingSnapshots(binding.maxSnapshotTransfers())
+                .snapshotBytesPerSecond(binding.snapshotBytesPerSecond())
+                .random(binding.random())
+                .admission(binding.admission())
+                .listener(binding.listener())
+                .callHandler(binding.callHandler())
+                .raftServiceHandler(binding.raftServiceHandler());
+        if (binding.serverCredentials() != null && binding.channelCredentials() != null) {
+            config.serverCredentials(binding.serverCredentials()).channelCredentials(binding.channelCredentials());
+        }
+        return new GrpcNetwork(GrpcTransport.bind(config.build()));
+    }
+
+    @Override
+    public Caller caller(@Nullable ChannelCredentials credentials) {
+        return new GrpcCaller(
+                GrpcClient.open(0, credentials == null ? InsecureChannelCredentials.create() : credentials));
+    }
+
+    private record GrpcNetwork(GrpcTransport transport) implements Network {
+        @Override
+        public String boundAddress() {
+            return transport.boundAddress();
+        }
+
+        @Override
+        public void advertise(String address) {
+            transport.advertise(address);
+        }
+
+        @Override
+        public void tellStarts(List<Long> starts) {
+            transport.tellStarts(starts);
+        }
+
+        @Override
+        public CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout) {
+            return transport.call(address, kind, request, timeout);
+        }
+
+        @Override
+        public RaftServiceClient raftService(String address) {
+            return transport.client().raftService(address);
+        }
+
+        @Override
+        public void close() {
+            transport.close();
+        }
+    }
+
+    private record GrpcCaller(GrpcClient client) implements Caller {
+        @Override
+        public CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout) {
+            return client.call(address, kind, request, timeout);
+        }
+
+        @Override
+        public CompletableFuture<byte[]> call(
+                long clusterId, String address, int kind, byte[] request, Duration timeout) {
+            return client.call(clusterId, address, kind, request, timeout);
+        }
+
+        @Override
+        public RaftServiceClient raftService(String address) {
+            return client.raftService(address);
+        }
+
+        @Override
+        public void close() {
+            client.close();
+        }
+    }
+}

@@ -1,0 +1,108 @@
+package dev.coracle.internal.world;
+
+import dev.coracle.World;
+import dev.coracle.internal.base.Logging;
+import dev.coracle.node.AgentRunner;
+import dev.coracle.node.Clock;
+import dev.coracle.node.NodeConfig;
+import dev.coracle.node.RaftNode;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Runs a member's work on threads of the operating system. */
+public final class RealThreads implements World.Threads {
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+
+    /** Shared by all members and clients of the process, since callbacks may still run after these are closed. */
+    private static final Executor DEPENDENTS = new CallbackPool(
+            Math.max(2, Runtime.getRuntime().availableProcessors() - 1),
+            new RealThreads().worker("coracle-callback-watcher"));
+
+    @Override
+    public AutoCloseable run(RaftNode node, NodeConfig config, Clock clock, Consumer<Throwable> onError) {
+        return AgentRunner.startAll(node, config, clock, onError);
+    }
+
+    @Override
+    public World.Worker worker(String name) {
+        return worker(name, thrown -> LOG.error("a task of {} failed", name, thrown));
+    }
+
+    @Override
+    public World.Worker worker(String name, Consumer<Throwable> onError) {
+        return new RealWorker(name, onError);
+    }
+
+    @Override
+    public void runToEnd(String name, Runnable task) {
+        // Not a daemon: the process must not end before the log is closed.
+        Thread thread = new Thread(task, name);
+        thread.setDaemon(false);
+        thread.start();
+    }
+
+    @Override
+    public Executor dependents() {
+        return DEPENDENTS;
+    }
+
+    @Override
+    public void await(CompletableFuture<?> future) throws InterruptedException {
+        try {
+            future.get();
+        } catch (ExecutionException | CancellationException e) {
+            // How it is done is the caller's to see.
+        }
+    }
+
+    private static final class RealWorker implements World.Worker {
+        private final ScheduledThreadPoolExecutor executor;
+        private final Consumer<Throwable> onError;
+
+        RealWorker(String name, Consumer<Throwable> onError) {
+            this.onError = onError;
+            executor = new ScheduledThreadPoolExecutor(1, task -> {
+                Thread thread = new Thread(task, name);
+                thread.setDaemon(true);
+                return thread;
+            });
+            executor.setRemoveOnCancelPolicy(true);
+            executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+        }
+
+        @Override
+        public void execute(Runnable task) {
+            schedule(task, 0);
+        }
+
+        @Override
+        public void schedule(Runnable task, long delayNanos) {
+            try {
+                var unused = executor.schedule(() -> run(task), delayNanos, TimeUnit.NANOSECONDS);
+            } catch (RejectedExecutionException e) {
+                // It has ended.
+            }
+        }
+
+        private void run(Runnable task) {
+            try {
+                task.run();
+            } catch (Throwable thrown) {
+                onError.accept(thrown);
+            }
+        }
+
+        @Override
+        public void close() {
+            executor.shutdown();
+        }
+    }
+}

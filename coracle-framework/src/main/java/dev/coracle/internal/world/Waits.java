@@ -1,0 +1,36 @@
+package dev.coracle.internal.world;
+
+import dev.coracle.StartException;
+import dev.coracle.World;
+import java.util.concurrent.CompletableFuture;
+
+/** Blocking waits of the thread that starts or closes a member. They let a simulation's time pass. */
+public final class Waits {
+
+    private Waits() {}
+
+    /** Waits for a part of a start. */
+    public static void duringStart(World.Threads threads, CompletableFuture<?> future) throws StartException {
+        try {
+            threads.await(future);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new StartException(StartException.Kind.UNREACHABLE, "the start was interrupted", e);
+        }
+    }
+
+    /** Waits, and leaves an interruption for later. */
+    public static void uninterruptibly(World.Threads threads, CompletableFuture<?> future) {
+        boolean interrupted = false;
+        while (!future.isDone()) {
+            try {
+                threads.await(future);
+            } catch (InterruptedException e) {
+                interrupted = true;
+            }
+        }
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

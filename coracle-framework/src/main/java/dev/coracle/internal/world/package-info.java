@@ -1,0 +1,10 @@
+/**
+ * The real clock, threads and network behind {@code World.real}.
+ *
+ * <p>May use the API's values and interfaces, and the internal packages up to {@code records} in the order of
+ * ARCHITECTURE.md. Internal: not covered by the API's compatibility promise.
+ */
+@NullMarked
+package dev.coracle.internal.world;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,246 @@
+package dev.coracle.internal.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import dev.coracle.Caller;
+import dev.coracle.ClientSession;
+import dev.coracle.Cluster;
+import dev.coracle.ClusterClient;
+import dev.coracle.Codec;
+import dev.coracle.Journal;
+import dev.coracle.Member;
+import dev.coracle.MemberReport;
+import dev.coracle.Network;
+import dev.coracle.Raft;
+import dev.coracle.RaftClient;
+import dev.coracle.RaftException;
+import dev.coracle.StoppedMember;
+import dev.coracle.World;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.transport.grpc.CallException;
+import io.grpc.ChannelCredentials;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Which cluster a client talks to when addresses change hands, and how it treats members of older versions. */
+@Timeout(90)
+class ClientClusterTest {
+    private Cluster cluster;
+    private String address;
+    private Raft<String, Long, Journal> first;
+
+    @BeforeEach
+    void start(@TempDir Path root) throws Exception {
+        cluster = new Cluster(root);
+        address = Cluster.freeAddresses(1).get(0);
+        first = cluster.start("first", builder -> builder.raftAddress(address));
+    }
+
+    @AfterEach
+    void close() {
+        cluster.close();
+    }
+
+    /** A world for clients in which answers are replaced, by the kind of their request. */
+    private static World answering(BiFunction<Integer, byte[], CompletableFuture<byte[]>> change) {
+        World real = World.real();
+        return new World(real.clock(), real.disk(), real.random(), real.threads(), new World.Networks() {
+            @Override
+            public Network bind(World.Binding binding) {
+                throw new UnsupportedOperationException();
+            }
+
+            @Override
+            public Caller caller(@Nullable ChannelCredentials credentials) {
+                Caller caller = real.networks().caller(credentials);
+                return new Caller() {
+                    @Override
+                    public CompletableFuture<byte[]> call(String to, int kind, byte[] request, Duration timeout) {
+                        return call(0, to, kind, request, timeout);
+                    }
+
+                    @Override
+                    public CompletableFuture<byte[]> call(
+                            long id, String to, int kind, byte[] request, Duration timeout) {
+                        return caller.call(id, to, kind, request, timeout)
+                                .thenCompose(answer -> change.apply(kind, answer));
+                    }
+
+                    @Override
+                    public void close() {
+                        caller.close();
+                    }
+                };
+            }
+        });
+    }
+
+    private static World world(boolean olderMembers) {
+        return answering(
+                (kind, answer) -> CompletableFuture.completedFuture(olderMembers ? older(kind, answer) : answer));
+    }
+
+    /** Older members end their list before the cluster's id and name. */
+    private static byte[] older(int kind, byte[] answer) {
+        int tail = new ByteWriter().int64(0).text("default").toByteArray().length;
+        return kind == CallKind.MEMBERS ? Arrays.copyOf(answer, answer.length - tail) : answer;
+    }
+
+    private RaftClient.Builder<String, Long> client() {
+        return RaftClient.builder(Codec.utf8(), Codec.int64())
+                .addresses(address)
+                .requestTimeout(Cluster.PATIENCE);
+    }
+
+    private void restoreFrom(Raft<?, ?, ?> member) throws Exception {
+        ByteArrayOutputStream backup = new ByteArrayOutputStream();
+        member.backup(backup);
+        StoppedMember.restore(new ByteArrayInputStream(backup.toByteArray()), cluster.directory("next"));
+    }
+
+    private Raft<String, Long, Journal> replaceFirst(String clusterName) throws Exception {
+        cluster.stop("first");
+        return cluster.start("next", builder -> builder.raftAddress(address).clusterName(clusterName));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void noCallReachesAnotherClusterOfTheSameName(boolean olderMembers) throws Exception {
+        try (RaftClient<String, Long> client = client().open(world(olderMembers));
+                ClusterClient operator =
+                        ClusterClient.builder().addresses(address).open(world(olderMembers))) {
+            client.propose("ours").join();
+            Member member = operator.members().join().get(0);
+            operator.backup(OutputStream.nullOutputStream());
+
+            Raft<String, Long, Journal> other = replaceFirst("default");
+
+            assertThatThrownBy(client.propose("stray", Duration.ofMillis(200))::join)
+                    .hasCauseInstanceOf(RaftException.class);
+            for (CompletableFuture<?> call :
+                    List.of(operator.members(), operator.status(), operator.snapshot(member))) {
+                assertThatThrownBy(call::join).hasCauseInstanceOf(IOException.class);
+            }
+            assertThatThrownBy(() -> operator.backup(OutputStream.nullOutputStream()))
+                    .isInstanceOf(IOException.class);
+            assertThat(Cluster.lines(other)).isEmpty();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aNamedClientAcceptsOnlyThatName(boolean olderMembers) {
+        try (RaftClient<String, Long> right = client().clusterName("default").open(world(olderMembers));
+                RaftClient<String, Long> wrong = client().clusterName("orders").open(world(olderMembers))) {
+            assertThat(right.propose("one").join()).isOne();
+            RaftException refusal = RaftException.of(catchThrowable(wrong.propose("two")::join));
+            assertThat(refusal.kind()).isEqualTo(RaftException.Kind.REFUSED);
+            assertThat(refusal).hasMessageContainingAll("clusterName", "orders", "default");
+        }
+    }
+
+    @Test
+    void anOlderMembersFirstSnapshotIsNotTrusted() throws Exception {
+        Set<Integer> seen = ConcurrentHashMap.newKeySet();
+        World world = answering((kind, answer) -> {
+            if (kind == CallKind.SNAPSHOT && seen.add(kind)) {
+                return CompletableFuture.completedFuture(
+                        new ByteWriter().int64(1).toByteArray());
+            }
+            return kind == CallKind.BACKUP && seen.add(kind)
+                    ? first.propose("not in the first snapshot").thenApply(line -> answer)
+                    : CompletableFuture.completedFuture(older(kind, answer));
+        });
+        long index = first.proposeWithIndex("one").join().index();
+        try (ClusterClient operator = ClusterClient.builder().addresses(address).open(world)) {
+            assertThat(operator.snapshot(first.members().get(0)).join()).isGreaterThanOrEqualTo(index);
+            ByteArrayOutputStream backup = new ByteArrayOutputStream();
+            operator.backup(backup);
+            assertThat(backup.toString(StandardCharsets.ISO_8859_1)).contains("not in the first snapshot");
+        }
+    }
+
+    @Test
+    void aRestoredClusterIsFollowedButDoesNotDecideACommandInDoubt() throws Exception {
+        CompletableFuture<Boolean> applied = new CompletableFuture<>();
+        CompletableFuture<byte[]> lost = new CompletableFuture<>();
+        World world = answering((kind, answer) -> kind == CallKind.PROPOSE_IN_SESSION && applied.complete(true)
+                ? lost
+                : CompletableFuture.completedFuture(answer));
+        try (RaftClient<String, Long> client = client().open(world)) {
+            ClientSession<String, Long> session = client.openSession().join();
+            restoreFrom(first);
+            CompletableFuture<Long> inDoubt = session.propose("old");
+            applied.join();
+
+            Raft<String, Long, Journal> restored = replaceFirst("default");
+            lost.completeExceptionally(new CallException(CallException.Kind.UNREACHABLE, true, "lost"));
+
+            assertThat(RaftException.of(catchThrowable(inDoubt::join)).certainty())
+                    .isEqualTo(RaftException.Certainty.UNKNOWN);
+            session.propose("new").join();
+            assertThat(Cluster.lines(restored)).containsExactly("new");
+        }
+    }
+
+    @Test
+    void aRestoredClusterIsNotFollowedWhileAnOldMemberAnswers() throws Exception {
+        cluster.start("learner", builder -> builder.join(address).learner(true));
+        restoreFrom(first);
+        try (ClusterClient operator = ClusterClient.open(List.of(address))) {
+            assertThat(operator.members().join()).hasSize(2);
+            replaceFirst("default").awaitLeader().join();
+            assertThat(operator.status().join())
+                    .extracting(MemberReport::isAnswered)
+                    .containsExactly(false, true);
+
+            cluster.stop("learner");
+            assertThat(operator.members().join()).hasSize(1);
+        }
+    }
+
+    @Test
+    void aRestoredClusterIsNotFollowedAtAnAddressThatWasOnlyLearned() throws Exception {
+        String given = cluster.start("learner", builder -> builder.join(address).learner(true))
+                .raftAddress();
+        restoreFrom(first);
+        try (ClusterClient operator = ClusterClient.open(List.of(given))) {
+            assertThat(operator.members().join()).hasSize(2);
+            cluster.stop("learner");
+            replaceFirst("default");
+            assertThatThrownBy(operator.members()::join).hasCauseInstanceOf(IOException.class);
+        }
+    }
+
+    @Test
+    void aRestoredClusterOfAnotherNameIsNotFollowed() throws Exception {
+        restoreFrom(cluster.start("other", builder -> builder.clusterName("other")));
+        try (ClusterClient operator = ClusterClient.open(List.of(address))) {
+            operator.members().join();
+            replaceFirst("other");
+            assertThatThrownBy(operator.members()::join).hasCauseInstanceOf(IOException.class);
+        }
+    }
+}

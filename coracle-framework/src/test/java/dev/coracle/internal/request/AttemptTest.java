@@ -1,0 +1,185 @@
+package dev.coracle.internal.request;
+
+import static dev.coracle.RaftException.Certainty.NOT_DONE;
+import static dev.coracle.RaftException.Certainty.UNKNOWN;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import dev.coracle.ClientSession;
+import dev.coracle.Codec;
+import dev.coracle.CommandRefusedException;
+import dev.coracle.Internals;
+import dev.coracle.Member;
+import dev.coracle.RaftException;
+import dev.coracle.SessionId;
+import dev.coracle.World;
+import dev.coracle.internal.command.CommandSender;
+import dev.coracle.internal.command.ProposeTask;
+import dev.coracle.internal.command.SessionWindow;
+import dev.coracle.internal.future.CallbackDispatcher;
+import dev.coracle.internal.future.Promise;
+import dev.coracle.internal.state.NativeFormat;
+import dev.coracle.internal.state.Sessions;
+import dev.coracle.node.Failure;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** The certainty with which a session's command ends, for scripted answers in simulated time. */
+class AttemptTest {
+    private static final SessionId SESSION = new SessionId(1, 1);
+    private static final byte[] RESULT = TaskCodec.result(new ProposeTask<>(new byte[1], Codec.int64()), 7L);
+
+    private final Script script = new Script();
+    private final CommandSender<String, Long> requests = new CommandSender<>(
+            new CommandSender.Options<>(
+                    Codec.utf8(),
+                    Codec.int64(),
+                    AttemptTest::check,
+                    NativeFormat.INSTANCE,
+                    () -> 1L,
+                    100,
+                    name -> name),
+            new PendingRequests(script, 1_000, Duration.ofSeconds(1)));
+
+    private static void check(String command) {
+        if (command.equals("expired")) {
+            throw new CommandRefusedException("too late");
+        }
+    }
+
+    /** Answers each try from a list, whose last answer is repeated. */
+    private static final class Script extends Route implements RequestOrigin {
+        private final Queue<byte[]> answers = new ArrayDeque<>();
+        private long nowNanos;
+
+        void answer(byte[]... next) {
+            answers.clear();
+            answers.addAll(Arrays.asList(next));
+        }
+
+        @Override
+        public <T> void send(Attempt<T> attempt, long leftNanos) {
+            attempt.answered(answers.size() > 1 ? answers.remove() : answers.element(), 1);
+        }
+
+        @Override
+        public void schedule(Runnable task, long delayNanos) {
+            if (!parked().isEmpty()) {
+                nowNanos += delayNanos;
+                task.run();
+            }
+        }
+
+        @Override
+        public long nanoTime() {
+            return nowNanos;
+        }
+
+        @Override
+        public long firstTryNanos() {
+            return Long.MAX_VALUE;
+        }
+
+        @Override
+        public boolean hasStopped() {
+            return false;
+        }
+
+        @Override
+        public Failure notRunning() {
+            return AttemptTest.failure(Failure.Kind.STOPPED);
+        }
+
+        @Override
+        public boolean knowsLeader(long expected) {
+            return false;
+        }
+
+        @Override
+        public Route route() {
+            return this;
+        }
+
+        @Override
+        public <T> Promise<T> newPromise() {
+            return new CallbackDispatcher(World.real().threads(), null).newPromise();
+        }
+
+        @Override
+        public Member leader(long told) {
+            return null;
+        }
+
+        @Override
+        public Throwable failure() {
+            return null;
+        }
+    }
+
+    private static Failure failure(Failure.Kind kind) {
+        return new Failure(kind, 1, kind.name());
+    }
+
+    private static RaftException.Certainty certainty(CompletableFuture<?> future) {
+        assertThat(future).isCompletedExceptionally();
+        return RaftException.of(catchThrowable(future::join)).certainty();
+    }
+
+    private ClientSession<String, Long> opened() {
+        return Internals.session(requests, SessionWindow.opened(SESSION));
+    }
+
+    @Test
+    void noFailureOfALaterTryRemovesTheDoubt() {
+        for (Failure.Kind kind : Failure.Kind.values()) {
+            script.answer(TaskCodec.failure(failure(kind)));
+            assertThat(certainty(opened().propose("x")).name())
+                    .isEqualTo(kind.certainty().name());
+            assertThat(certainty(Internals.session(requests, SessionWindow.resumed(SESSION, 1))
+                            .propose("x")))
+                    .as("resumed, %s", kind)
+                    .isEqualTo(UNKNOWN);
+            script.answer(TaskCodec.failure(failure(Failure.Kind.TIMED_OUT)), TaskCodec.failure(failure(kind)));
+            assertThat(certainty(opened().propose("x"))).as("%s", kind).isEqualTo(UNKNOWN);
+        }
+    }
+
+    @Test
+    void aRefusalByTheLogRemovesTheDoubt() {
+        script.answer(
+                TaskCodec.failure(failure(Failure.Kind.TIMED_OUT)),
+                TaskCodec.refusalByLog(failure(Failure.Kind.COMMAND_REFUSED)));
+        assertThat(certainty(Internals.session(requests, SessionWindow.resumed(SESSION, 1))
+                        .propose("x")))
+                .isEqualTo(NOT_DONE);
+    }
+
+    @Test
+    void aQueryLeavesNoDoubt() {
+        script.answer(
+                TaskCodec.failure(failure(Failure.Kind.TIMED_OUT)),
+                TaskCodec.failure(failure(Failure.Kind.COMMAND_REFUSED)));
+        assertThat(certainty(requests.query("x", requests.timeout()))).isEqualTo(NOT_DONE);
+    }
+
+    @Test
+    void aCommandWithoutASessionIsNotRepeatedAfterAnUnknownOutcome() {
+        script.answer(TaskCodec.failure(failure(Failure.Kind.TIMED_OUT)), RESULT);
+        assertThat(certainty(requests.propose("x", requests.timeout()))).isEqualTo(UNKNOWN);
+    }
+
+    @Test
+    void aResumedSessionDoubtsItsOwnCheckForOneWindow() {
+        ClientSession<String, Long> session = Internals.session(requests, SessionWindow.resumed(SESSION, 5));
+        script.answer(RESULT);
+        for (int i = 0; i < Sessions.WINDOW; i++) {
+            assertThat(certainty(session.propose("expired"))).isEqualTo(UNKNOWN);
+            assertThat(session.propose("x")).isCompletedWithValue(7L);
+        }
+        assertThat(certainty(session.propose("expired"))).isEqualTo(NOT_DONE);
+    }
+}
