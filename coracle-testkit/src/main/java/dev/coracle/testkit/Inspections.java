@@ -9,7 +9,6 @@ import dev.coracle.raft.RawNode;
 import java.io.ByteArrayOutputStream;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -129,7 +128,9 @@ final class Inspections<C, R extends @Nullable Object> {
         Member member = Member.voter(raft.id(), raft.raftAddress());
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         long acknowledged = ledger.acknowledgedIndex();
-        long applied = Objects.requireNonNull(cluster.node(host)).view().applied();
+        // A first member takes calls before the others have confirmed its id and its node runs.
+        var node = cluster.node(host);
+        long applied = node == null ? 0 : node.view().applied();
         Clock clock = cluster.host(host).clock();
         long leaderlessNanos = clock.nanoTime() + WITHOUT_LEADER_NANOS;
         int way = random.nextInt(4);
