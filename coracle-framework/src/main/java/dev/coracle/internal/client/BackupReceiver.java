@@ -5,7 +5,7 @@ import dev.coracle.internal.backup.BackupHead;
 import dev.coracle.internal.backup.BackupSender;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.client.ClusterBinding.Answer;
+import dev.coracle.internal.client.ClusterBinding.MembersReply;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.Calls;
 import dev.coracle.node.StorageException;
@@ -20,14 +20,14 @@ import java.util.concurrent.ExecutionException;
 
 /** The data of a backup, which a client fetches from a {@link BackupSender} one piece at a time. */
 public final class BackupReceiver extends InputStream {
-    private static final Duration MAX_PIECE = Duration.ofMinutes(1);
+    private static final Duration PIECE_TIMEOUT = Duration.ofMinutes(1);
 
     /** A backup that a member holds open. */
-    private record Session(Answer member, long number, BackupHead head) {}
+    private record Session(MembersReply member, long number, BackupHead head) {}
 
     private final OperatorCalls calls;
     private final Session session;
-    private long left;
+    private long remainingBytes;
     private byte[] piece = {};
     private int position;
     private boolean ended;
@@ -35,18 +35,18 @@ public final class BackupReceiver extends InputStream {
     private BackupReceiver(OperatorCalls calls, Session session) {
         this.calls = calls;
         this.session = session;
-        this.left = session.head.dataBytes();
+        this.remainingBytes = session.head.dataBytes();
     }
 
     /** Fetches a backup from any member, and writes it. Blocks the calling thread. */
     public static void receive(OperatorCalls calls, OutputStream out) throws IOException {
         Session session = await(calls.atAnyMember(member -> begin(calls, member)));
         if (session.member.list().isFromOlderMember()) {
-            // An older member catches up with the leader, but may then hand out a snapshot that it began earlier.
-            // Its next snapshot begins after that one, and is handed out once the first has been read to its end.
+            // An older member catches up with the leader, but may then return a snapshot that it began earlier.
+            // Its next snapshot begins after that one, and is returned once the first has been read to its end.
             new BackupReceiver(calls, session).transferTo(OutputStream.nullOutputStream());
-            Answer member = session.member;
-            session = await(calls.run(OperatorCalls.MAX_SNAPSHOT, () -> begin(calls, member)));
+            MembersReply member = session.member;
+            session = await(calls.run(OperatorCalls.SNAPSHOT_TIMEOUT, () -> begin(calls, member)));
         }
         try {
             Backup.write(session.head, new BackupReceiver(calls, session), entries -> {}, out);
@@ -55,11 +55,11 @@ public final class BackupReceiver extends InputStream {
         }
     }
 
-    private static CompletableFuture<Session> begin(OperatorCalls calls, Answer member) {
-        byte[] request = request(BackupSender.BEGIN, OperatorCalls.MAX_SNAPSHOT);
+    private static CompletableFuture<Session> begin(OperatorCalls calls, MembersReply member) {
+        byte[] request = request(BackupSender.BEGIN, OperatorCalls.SNAPSHOT_TIMEOUT);
         return calls.callWhileAlive(member.clusterId(), member.address(), CallKind.BACKUP, request)
-                .thenApply(Calls.decoding(member.address(), answer -> {
-                    ByteReader in = new ByteReader(answer);
+                .thenApply(Calls.decoding(member.address(), reply -> {
+                    ByteReader in = new ByteReader(reply);
                     return new Session(member, in.int64("session"), BackupHead.decode(in.rest()));
                 }));
     }
@@ -102,16 +102,16 @@ public final class BackupReceiver extends InputStream {
     }
 
     private void fetch() throws IOException {
-        Answer member = session.member;
-        byte[] request = request(session.number, MAX_PIECE);
+        MembersReply member = session.member;
+        byte[] request = request(session.number, PIECE_TIMEOUT);
         piece = await(calls.run(
-                MAX_PIECE,
-                () -> calls.call(member.clusterId(), member.address(), CallKind.BACKUP, request, MAX_PIECE)));
+                PIECE_TIMEOUT,
+                () -> calls.call(member.clusterId(), member.address(), CallKind.BACKUP, request, PIECE_TIMEOUT)));
         position = 0;
-        left -= piece.length;
+        remainingBytes -= piece.length;
         // Only a short piece, which may be empty, ends the member's session.
         ended = piece.length < BackupSender.PIECE_BYTES;
-        if (left < 0 || (ended && left > 0)) {
+        if (remainingBytes < 0 || (ended && remainingBytes > 0)) {
             throw new EOFException(member.address() + ": the snapshot does not have the announced length");
         }
     }

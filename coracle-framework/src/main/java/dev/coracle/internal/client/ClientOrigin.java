@@ -8,17 +8,17 @@ import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.raft.RawNode;
 import org.jspecify.annotations.Nullable;
 
-/** Where the requests of processes go that are no members. */
-public record ClientOrigin(ClientRoute route, CallbackDispatcher answers) implements RequestOrigin {
+/** A client outside the cluster as the origin of requests. */
+public record ClientOrigin(ClientRoute route, CallbackDispatcher callbacks) implements RequestOrigin {
     @Override
     public <T extends @Nullable Object> Promise<T> newPromise() {
-        return answers.newPromise();
+        return callbacks.newPromise();
     }
 
     @Override
-    public @Nullable Member leader(long told) {
+    public @Nullable Member leader(long hint) {
         MemberList members = route.members();
-        long leader = told == RawNode.NONE ? members.leader() : told;
+        long leader = hint == RawNode.NONE ? members.leader() : hint;
         return members.members().stream()
                 .filter(member -> member.id() == leader)
                 .findFirst()

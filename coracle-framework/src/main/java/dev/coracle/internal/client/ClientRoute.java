@@ -3,7 +3,7 @@ package dev.coracle.internal.client;
 import dev.coracle.Caller;
 import dev.coracle.World;
 import dev.coracle.internal.base.Replies;
-import dev.coracle.internal.client.ClusterBinding.Answer;
+import dev.coracle.internal.client.ClusterBinding.MembersReply;
 import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.request.Attempt;
 import dev.coracle.internal.request.Route;
@@ -25,15 +25,15 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way to the leader from a process that is no member. Requests go to a {@link ClientTarget}, and wait for a {@link
- * ClientSearch} while there is none.
+ * Routes a client's requests to the leader. They go to a {@link ClientTarget}, and wait for a {@link ClientSearch}
+ * while there is none.
  */
 public final class ClientRoute extends Route {
-    /** How long a member may be completely silent before a repeatable request is tried again. */
+    /** How long a member may be unresponsive before an idempotent request is retried. */
     private static final long FIRST_TRY_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    /** The least time between two searches, however many requests wait. */
-    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+    /** The minimum time between two searches, however many requests are waiting. */
+    private static final long SEARCH_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     private final ClusterBinding cluster;
     private final Clock clock;
@@ -41,35 +41,35 @@ public final class ClientRoute extends Route {
     private final World.Worker worker;
     private final AtomicBoolean searchRequested = new AtomicBoolean();
 
-    /** The current target, and earlier ones that may have open calls. */
+    /** The current target, and earlier ones that may have pending calls. */
     private final List<ClientTarget> targets = new CopyOnWriteArrayList<>();
 
-    /** The cluster that may have applied an attempt. No other cluster can tell its outcome. */
-    private final Map<Attempt<?>, Long> doubts = Collections.synchronizedMap(new WeakHashMap<>());
+    /** The id of the cluster that may have applied an attempt. No other cluster knows its outcome. */
+    private final Map<Attempt<?>, Long> unknownOutcomes = Collections.synchronizedMap(new WeakHashMap<>());
 
     private volatile boolean closed;
     private volatile @Nullable ClientTarget target;
 
-    /** What the last search found instead of a leader. */
-    private volatile String notFound = "no member has said yet which one leads";
+    /** The reason why the last search found no leader. */
+    private volatile String noLeaderReason = "no member has reported a leader yet";
 
     // Confined to the worker.
 
-    /** Searches overlap, so that waiting for a silent address does not keep the others from being asked again. */
-    private final List<CompletableFuture<Answer>> searches = new ArrayList<>();
+    /** Searches overlap, so that an unresponsive address does not delay retries at the others. */
+    private final List<CompletableFuture<MembersReply>> searches = new ArrayList<>();
 
     /** Addresses of earlier targets, the latest last. */
     private final List<String> suspects = new ArrayList<>();
 
-    private long searchedNanos;
+    private long lastSearchNanos;
 
     /** @param clusterName the name that the cluster must have, or empty for any */
-    public ClientRoute(List<String> given, String clusterName, Clock clock, Caller caller, World.Worker worker) {
-        this.cluster = new ClusterBinding(given, clusterName, caller, worker);
+    public ClientRoute(List<String> seeds, String clusterName, Clock clock, Caller caller, World.Worker worker) {
+        this.cluster = new ClusterBinding(seeds, clusterName, caller, worker);
         this.clock = clock;
         this.caller = caller;
         this.worker = worker;
-        this.searchedNanos = clock.nanoTime() - PAUSE_NANOS;
+        this.lastSearchNanos = clock.nanoTime() - SEARCH_INTERVAL_NANOS;
     }
 
     public ClusterBinding cluster() {
@@ -116,48 +116,50 @@ public final class ClientRoute extends Route {
 
     @Override
     public boolean knowsLeader(long expected) {
-        ClientTarget known = target;
-        return known != null && known.takesRequests() && known.found().list().leader() == expected;
+        ClientTarget current = target;
+        return current != null
+                && current.acceptsRequests()
+                && current.found().list().leader() == expected;
     }
 
     @Override
     public <T extends @Nullable Object> void send(Attempt<T> attempt, long leftNanos) {
-        ClientTarget known = target;
+        ClientTarget current = target;
         long clusterId = cluster.id();
-        if (known == null || !known.takesRequests() || known.found().clusterId() != clusterId) {
+        if (current == null || !current.acceptsRequests() || current.found().clusterId() != clusterId) {
             // This parks the attempt; a successful search wakes it.
-            attempt.failed(new Failure(Failure.Kind.NO_LEADER, RawNode.NONE, notFound));
+            attempt.failed(new Failure(Failure.Kind.NO_LEADER, RawNode.NONE, noLeaderReason));
             if (searchRequested.compareAndSet(false, true)) {
                 worker.execute(() -> {
                     searchRequested.set(false);
                     search();
                 });
             }
-        } else if (ClusterIds.isRestored(clusterId) && doubts.getOrDefault(attempt, clusterId) != clusterId) {
-            // The attempt remembers its doubt, so the caller gets an unknown outcome.
+        } else if (ClusterIds.isRestored(clusterId) && unknownOutcomes.getOrDefault(attempt, clusterId) != clusterId) {
+            // The attempt remembers that it may have been applied, so the caller gets an unknown outcome.
             attempt.failed(
                     Replies.refused("the cluster that may have applied the request was replaced by a restored one"));
         } else {
-            known.send(attempt, leftNanos);
+            current.send(attempt, leftNanos);
         }
     }
 
     // ---- for targets
 
-    /** Notes that a cluster may have applied an attempt. Any thread may call. */
-    void inDoubt(Attempt<?> attempt, long clusterId) {
+    /** Records that a cluster may have applied an attempt. Any thread may call. */
+    void recordUnknownOutcome(Attempt<?> attempt, long clusterId) {
         if (attempt.task().isIdempotent() && !attempt.task().isReadOnly()) {
-            doubts.put(attempt, clusterId);
+            unknownOutcomes.put(attempt, clusterId);
         }
     }
 
     boolean hasOtherLeaderThan(ClientTarget old) {
-        ClientTarget known = target;
-        return known != null && !old.hasSameLeader(known.found());
+        ClientTarget current = target;
+        return current != null && !old.hasSameLeader(current.found());
     }
 
     /** Looks for a better target, unless another leader has been found already. */
-    void question(ClientTarget old) {
+    void searchUnlessReplaced(ClientTarget old) {
         if (!hasOtherLeaderThan(old)) {
             search();
         }
@@ -171,50 +173,53 @@ public final class ClientRoute extends Route {
 
     private void search() {
         long now = nanoTime();
-        if (closed || now - searchedNanos < (searches.isEmpty() ? PAUSE_NANOS : StaggeredCalls.STEP_NANOS)) {
+        if (closed
+                || now - lastSearchNanos < (searches.isEmpty() ? SEARCH_INTERVAL_NANOS : StaggeredCalls.STEP_NANOS)) {
             return;
         }
-        searchedNanos = now;
-        ClientTarget known = target;
-        if (known != null) {
-            // A leader that is cut off still names itself, so the others are asked first.
-            suspects.remove(known.found().address());
-            suspects.add(known.found().address());
+        lastSearchNanos = now;
+        ClientTarget current = target;
+        if (current != null) {
+            // A partitioned leader still reports itself as leader, so the others are asked first.
+            suspects.remove(current.found().address());
+            suspects.add(current.found().address());
             suspects.retainAll(cluster.addresses());
         }
-        CompletableFuture<Answer> search = ClientSearch.begin(cluster, worker, ClientSearch.Goal.LEADER, suspects);
+        CompletableFuture<MembersReply> search =
+                ClientSearch.begin(cluster, worker, ClientSearch.Goal.LEADER, suspects);
         searches.add(search);
-        var unused = search.whenComplete((answer, error) -> {
+        var unused = search.whenComplete((reply, error) -> {
             searches.removeIf(CompletableFuture::isDone);
-            if (error instanceof ClientSearch.NoAnswerException none) {
-                notFound = Calls.text(none);
-                if (none.kind() != Failure.Kind.NO_LEADER) {
-                    parked().forEach(attempt -> attempt.stop(new Failure(none.kind(), RawNode.NONE, notFound)));
+            if (error instanceof ClientSearch.NoReplyException failure) {
+                noLeaderReason = Calls.text(failure);
+                if (failure.kind() != Failure.Kind.NO_LEADER) {
+                    parked().forEach(
+                                    attempt -> attempt.stop(new Failure(failure.kind(), RawNode.NONE, noLeaderReason)));
                 }
             } else if (error == null) {
-                found(answer);
+                onSearchResult(reply);
             }
         });
     }
 
-    private void found(Answer answer) {
-        if (!answer.knowsLeader()) {
-            notFound = answer.address() + ": no leader is known there";
+    private void onSearchResult(MembersReply reply) {
+        if (!reply.knowsLeader()) {
+            noLeaderReason = reply.address() + ": no leader is known there";
             return;
         }
         List.copyOf(searches).forEach(other -> other.cancel(false));
-        notFound = answer.address() + ": no leader answers there, and no other one was found";
+        noLeaderReason = reply.address() + ": no leader answers there, and no other one was found";
         ClientTarget old = target;
-        if (old != null && !old.isRetired() && old.hasSameLeader(answer)) {
-            if (old.found().address().equals(answer.address())) {
-                old.heard();
+        if (old != null && !old.isRetired() && old.hasSameLeader(reply)) {
+            if (old.found().address().equals(reply.address())) {
+                old.markAlive();
             }
-            if (old.takesRequests() && (old.found().isFromLeader() || !answer.isFromLeader())) {
+            if (old.acceptsRequests() && (old.found().isFromLeader() || !reply.isFromLeader())) {
                 wakeAll();
                 return;
             }
         }
-        ClientTarget next = new ClientTarget(answer, this, caller);
+        ClientTarget next = new ClientTarget(reply, this, caller);
         targets.add(next);
         if (closed) {
             next.close();

@@ -1,7 +1,7 @@
 package dev.coracle.internal.client;
 
 import dev.coracle.World;
-import dev.coracle.internal.client.ClusterBinding.Answer;
+import dev.coracle.internal.client.ClusterBinding.MembersReply;
 import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.rpc.StaggeredCalls;
 import dev.coracle.node.Failure;
@@ -16,32 +16,32 @@ import java.util.concurrent.TimeUnit;
 
 /** One pass of a client over its cluster's addresses in search of the leader. Confined to the worker. */
 final class ClientSearch {
-    /** What a search looks for, and how long it waits for silent addresses once it could settle for less. */
+    /** The goal of a search, with the time after which it accepts a fallback instead of waiting for more replies. */
     enum Goal {
-        /** The leader itself, or else a member that can relay to it. The wait covers the replacement of a frozen leader. */
+        /** The leader, or else a member that can relay to it. The wait covers the replacement of a frozen leader. */
         LEADER(2500),
         /** A member that knows a leader, or else any member. */
         MEMBER(1000);
 
-        private final long patienceNanos;
+        private final long fallbackNanos;
 
-        Goal(long patienceMillis) {
-            patienceNanos = TimeUnit.MILLISECONDS.toNanos(patienceMillis);
+        Goal(long fallbackMillis) {
+            fallbackNanos = TimeUnit.MILLISECONDS.toNanos(fallbackMillis);
         }
     }
 
-    /** No member of the client's cluster has given a usable answer. */
-    static final class NoAnswerException extends IOException {
+    /** No member of the client's cluster sent a usable reply. */
+    static final class NoReplyException extends IOException {
         private static final long serialVersionUID = 1L;
 
         private final Failure.Kind kind;
 
-        NoAnswerException(Failure.Kind kind, Throwable last) {
-            super(Calls.text(last), Calls.cause(last));
+        NoReplyException(Failure.Kind kind, Throwable lastError) {
+            super(Calls.text(lastError), Calls.cause(lastError));
             this.kind = kind;
         }
 
-        /** {@code NO_LEADER}, unless all addresses refused in a way that callers should hear of at once. */
+        /** {@code NO_LEADER}, unless all addresses refused for a reason that should fail requests immediately. */
         Failure.Kind kind() {
             return kind;
         }
@@ -49,104 +49,106 @@ final class ClientSearch {
 
     private final ClusterBinding cluster;
     private final Goal goal;
-    private final long answersBefore;
-    private final CompletableFuture<Answer> result = new CompletableFuture<>();
+    private final long repliesBefore;
+    private final CompletableFuture<MembersReply> result = new CompletableFuture<>();
     private final Map<String, Throwable> failures = new LinkedHashMap<>();
-    private final Map<String, Answer> answers = new LinkedHashMap<>();
+    private final Map<String, MembersReply> replies = new LinkedHashMap<>();
 
     private ClientSearch(ClusterBinding cluster, Goal goal) {
         this.cluster = cluster;
         this.goal = goal;
-        this.answersBefore = cluster.answers();
+        this.repliesBefore = cluster.replyCount();
     }
 
     /**
-     * Returns the best answer, which may name no leader, or a {@link NoAnswerException}. Cancelling ends the search.
+     * Starts a search. It yields the best reply, which may name no leader, or fails with a {@link NoReplyException}.
+     * Cancelling the future ends the search.
      *
      * @param suspects addresses to ask last, in this order
      */
-    static CompletableFuture<Answer> begin(
+    static CompletableFuture<MembersReply> begin(
             ClusterBinding cluster, World.Worker worker, Goal goal, List<String> suspects) {
         ClientSearch search = new ClientSearch(cluster, goal);
         List<String> order = cluster.addresses();
-        order.sort(Comparator.comparing(cluster::awaits).thenComparingInt(suspects::indexOf));
-        CompletableFuture<Answer> calls = StaggeredCalls.first(worker, order, StaggeredCalls.STEP_NANOS, search::ask);
-        var unused = calls.whenComplete((answer, error) -> {
+        order.sort(Comparator.comparing(cluster::hasPendingCall).thenComparingInt(suspects::indexOf));
+        CompletableFuture<MembersReply> calls =
+                StaggeredCalls.first(worker, order, StaggeredCalls.STEP_NANOS, search::ask);
+        var unused = calls.whenComplete((reply, error) -> {
             if (error == null) {
-                search.result.complete(answer);
+                search.result.complete(reply);
             } else {
                 search.exhausted(error);
             }
         });
-        unused = search.result.whenComplete((answer, error) -> calls.cancel(false));
-        worker.schedule(search::settleForLess, goal.patienceNanos);
+        unused = search.result.whenComplete((reply, error) -> calls.cancel(false));
+        worker.schedule(search::useFallback, goal.fallbackNanos);
         return search.result;
     }
 
-    private CompletableFuture<Answer> ask(String address) {
+    private CompletableFuture<MembersReply> ask(String address) {
         return askUnlessFailed(address)
                 // A member may name a leader that is frozen or deposed, so the leader has to confirm it.
-                .thenCompose(answer -> answer.knowsLeader() && !meetsGoal(answer)
-                        ? askUnlessFailed(answer.list().leaderAddress())
-                        : CompletableFuture.completedFuture(answer))
-                .thenCompose(answer -> meetsGoal(answer)
-                        ? CompletableFuture.completedFuture(answer)
-                        : CompletableFuture.failedFuture(new IOException(answer.address() + " does not lead")));
+                .thenCompose(reply -> reply.knowsLeader() && !meetsGoal(reply)
+                        ? askUnlessFailed(reply.list().leaderAddress())
+                        : CompletableFuture.completedFuture(reply))
+                .thenCompose(reply -> meetsGoal(reply)
+                        ? CompletableFuture.completedFuture(reply)
+                        : CompletableFuture.failedFuture(new IOException(reply.address() + " does not lead")));
     }
 
-    private CompletableFuture<Answer> askUnlessFailed(String address) {
+    private CompletableFuture<MembersReply> askUnlessFailed(String address) {
         Throwable failure = failures.get(address);
         if (failure != null) {
             return CompletableFuture.failedFuture(failure);
         }
-        return cluster.ask(address).whenComplete((answer, error) -> {
+        return cluster.ask(address).whenComplete((reply, error) -> {
             if (error == null) {
-                answers.put(address, answer);
+                replies.put(address, reply);
             } else {
                 failures.put(address, error);
             }
         });
     }
 
-    private boolean meetsGoal(Answer answer) {
-        return goal == Goal.LEADER ? answer.isFromLeader() : answer.knowsLeader();
+    private boolean meetsGoal(MembersReply reply) {
+        return goal == Goal.LEADER ? reply.isFromLeader() : reply.knowsLeader();
     }
 
-    private void settleForLess() {
-        // A relay helps only if its leader is out of reach: one that has answered here has denied that it leads.
-        answers.values().stream()
-                .filter(answer -> answer.knowsLeader()
-                        && !answers.containsKey(answer.list().leaderAddress()))
+    private void useFallback() {
+        // A relay helps only if its leader is unreachable. A leader that replied to this search has denied leading.
+        replies.values().stream()
+                .filter(reply ->
+                        reply.knowsLeader() && !replies.containsKey(reply.list().leaderAddress()))
                 .findFirst()
-                .or(() -> answers.values().stream()
-                        .filter(answer -> !answer.knowsLeader())
+                .or(() -> replies.values().stream()
+                        .filter(reply -> !reply.knowsLeader())
                         .findFirst())
                 .ifPresent(result::complete);
     }
 
-    private void exhausted(Throwable last) {
-        settleForLess();
+    private void exhausted(Throwable lastError) {
+        useFallback();
         if (result.isDone()) {
             return;
         }
-        // An overloaded member may well be one of the old cluster.
+        // An overloaded member may still belong to the old cluster.
         List<String> foreign = failures.values().stream().anyMatch(ClientSearch::isOverloaded)
                 ? List.of()
                 : failures.entrySet().stream()
                         .filter(failure -> Calls.isOtherCluster(failure.getValue()))
                         .map(Map.Entry::getKey)
                         .toList();
-        var unused = cluster.followRestored(foreign, answersBefore).whenComplete((answer, error) -> {
+        var unused = cluster.followRestored(foreign, repliesBefore).whenComplete((reply, error) -> {
             if (error == null) {
-                result.complete(answer);
+                result.complete(reply);
             } else {
-                result.completeExceptionally(new NoAnswerException(failureKind(), last));
+                result.completeExceptionally(new NoReplyException(failureKind(), lastError));
             }
         });
     }
 
     private Failure.Kind failureKind() {
-        if (!answers.isEmpty()) {
+        if (!replies.isEmpty()) {
             return Failure.Kind.NO_LEADER;
         }
         if (failures.values().stream().allMatch(ClientSearch::isOverloaded)) {

@@ -3,7 +3,7 @@ package dev.coracle.internal.client;
 import dev.coracle.Caller;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.client.ClusterBinding.Answer;
+import dev.coracle.internal.client.ClusterBinding.MembersReply;
 import dev.coracle.internal.request.Attempt;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.TaskCodec;
@@ -17,61 +17,61 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 
 /**
- * The member to which a client sends its requests: the leader, or a member that relays to it. Tracks the open calls, and checks
- * that the member is alive whenever it answers none of them. A call gets all the time of its request, and is repeated only if
- * the member falls silent or is replaced: repeating a call whose answer is merely slow would add to the load.
+ * The member to which a client sends its requests: the leader, or a member that relays to it. Tracks pending calls, and
+ * pings the member when it replies to none of them. A call gets its request's whole timeout, and is retried only if the
+ * member becomes unresponsive or is replaced: retrying a call that is merely slow would add to the load.
  */
 final class ClientTarget {
     private static final long TICK_NANOS = StaggeredCalls.STEP_NANOS;
 
-    /** After this many ticks without any answer the member is pinged; after twice as many it gets no new requests. */
+    /** After this many ticks without a reply the member is pinged; after twice as many it gets no new requests. */
     private static final int PING_TICKS = 2;
 
     /** After this many ticks without a request (30 s), the client stops watching and forgets the target. */
     private static final int IDLE_TICKS = 150;
 
-    /** How often a relay is checked for a direct way (10 s), and a busy leader for new members. */
+    /** How often (10 s) to look for a direct route instead of a relay, and to refresh a busy leader's member list. */
     private static final int REFRESH_TICKS = 50;
 
-    private static final Duration PING = Duration.ofSeconds(2);
+    private static final Duration PING_TIMEOUT = Duration.ofSeconds(2);
 
-    /** An open call, which may be repeated once the member has been silent for {@code patienceNanos}. */
-    private record Call(Attempt<?> attempt, CompletableFuture<byte[]> abandoned, long patienceNanos) {}
+    /** A pending call, which may be retried once the member has been silent for {@code retryAfterNanos}. */
+    private record Call(Attempt<?> attempt, CompletableFuture<byte[]> abandoned, long retryAfterNanos) {}
 
-    private final Answer found;
+    private final MembersReply found;
     private final boolean relays;
     private final ClientRoute route;
     private final Caller caller;
 
-    /** By the number of the attempt. Whoever removes a call reports its end to the attempt. */
-    private final ConcurrentSkipListMap<Long, Call> open = new ConcurrentSkipListMap<>();
+    /** By attempt number. The thread that removes a call reports its outcome to the attempt. */
+    private final ConcurrentSkipListMap<Long, Call> pending = new ConcurrentSkipListMap<>();
 
-    /** Written before {@link #open} is read, and read after a call is added there: no call stays unwatched. */
+    /** Written before {@link #pending} is read, and read after a call is added there, so no call goes unwatched. */
     private volatile boolean retired;
 
-    private volatile boolean delivered;
+    private volatile boolean repliedSinceTick;
     private volatile boolean silent;
 
     // Confined to the worker.
     private long ticks;
-    private long heardTick;
-    private long usedTick;
+    private long lastReplyTick;
+    private long lastUsedTick;
     private int stalledTicks;
     private boolean pinging;
 
-    ClientTarget(Answer found, ClientRoute route, Caller caller) {
+    ClientTarget(MembersReply found, ClientRoute route, Caller caller) {
         this.found = found;
         this.relays = !found.isFromLeader();
         this.route = route;
         this.caller = caller;
     }
 
-    /** The answer by which this member was chosen. */
-    Answer found() {
+    /** The reply that led to the choice of this member. */
+    MembersReply found() {
         return found;
     }
 
-    boolean takesRequests() {
+    boolean acceptsRequests() {
         return !retired && !silent;
     }
 
@@ -79,22 +79,22 @@ final class ClientTarget {
         return retired;
     }
 
-    /** Takes no more requests. Open calls stay watched. */
+    /** Stops accepting requests. Pending calls are still watched. */
     void retire() {
         retired = true;
     }
 
-    boolean hasSameLeader(Answer other) {
+    boolean hasSameLeader(MembersReply other) {
         return other.clusterId() == found.clusterId()
                 && other.list().leader() == found.list().leader();
     }
 
-    /** Sends one try. Any thread may call. */
+    /** Sends the attempt's request once. Any thread may call. */
     void send(Attempt<?> attempt, long tryNanos) {
         Call call = new Call(attempt, new CompletableFuture<>(), tryNanos);
-        open.put(attempt.number(), call);
+        pending.put(attempt.number(), call);
         if (retired) {
-            end(call, new Failure(Failure.Kind.NO_LEADER, RawNode.NONE, found.address() + ": it no longer leads"));
+            fail(call, new Failure(Failure.Kind.NO_LEADER, RawNode.NONE, found.address() + ": it no longer leads"));
             return;
         }
         long leftNanos = tryNanos + attempt.deadlineNanos() - attempt.tryDeadlineNanos();
@@ -103,38 +103,38 @@ final class ClientTarget {
         byte[] request = TaskCodec.request(task, relays, Attempt.lessMargin(leftNanos));
         CompletableFuture<byte[]> sent = Calls.send(
                 caller, found.clusterId(), found.address(), task.kind(), request, Duration.ofNanos(leftNanos));
-        var unused = call.abandoned.whenComplete((answer, error) -> sent.cancel(false));
-        unused = sent.whenComplete((answer, error) -> {
-            if (!open.remove(attempt.number(), call)) {
+        var unused = call.abandoned.whenComplete((reply, error) -> sent.cancel(false));
+        unused = sent.whenComplete((reply, error) -> {
+            if (!pending.remove(attempt.number(), call)) {
                 return;
             }
             long leader = found.list().leader();
             if (error == null) {
-                delivered = true;
-                noteFailure(attempt, answer);
-                attempt.answered(answer, leader);
+                repliedSinceTick = true;
+                recordFailure(attempt, reply);
+                attempt.answered(reply, leader);
             } else {
                 Failure failure = Calls.leaderFailure(error, leader);
-                noteFailure(attempt, failure);
+                recordFailure(attempt, failure);
                 attempt.failed(failure);
             }
         });
     }
 
-    private void noteFailure(Attempt<?> attempt, byte[] answer) {
+    private void recordFailure(Attempt<?> attempt, byte[] reply) {
         try {
-            Failure failure = TaskCodec.isNullResult(answer) ? null : TaskCodec.readFailure(new ByteReader(answer));
+            Failure failure = TaskCodec.isNullResult(reply) ? null : TaskCodec.readFailure(new ByteReader(reply));
             if (failure != null) {
-                noteFailure(attempt, failure);
+                recordFailure(attempt, failure);
             }
         } catch (MalformedException e) {
             // The attempt reads the same bytes, and reports it.
         }
     }
 
-    private void noteFailure(Attempt<?> attempt, Failure failure) {
+    private void recordFailure(Attempt<?> attempt, Failure failure) {
         if (failure.certainty() == Failure.Certainty.UNKNOWN) {
-            route.inDoubt(attempt, found.clusterId());
+            route.recordUnknownOutcome(attempt, found.clusterId());
         }
         switch (failure.kind()) {
             case NOT_LEADER, NO_LEADER, STOPPED -> retire();
@@ -142,74 +142,74 @@ final class ClientTarget {
         }
     }
 
-    private void end(Call call, Failure failure) {
-        if (open.remove(call.attempt.number(), call)) {
+    private void fail(Call call, Failure failure) {
+        if (pending.remove(call.attempt.number(), call)) {
             call.abandoned.cancel(false);
-            noteFailure(call.attempt, failure);
+            recordFailure(call.attempt, failure);
             call.attempt.failed(failure);
         }
     }
 
-    /** Ends all open calls, because the client is closed. Any thread may call. */
+    /** Fails all pending calls because the client is closed. Any thread may call. */
     void close() {
         retire();
         Failure failure = new Failure(
-                Failure.Kind.UNKNOWN, found.list().leader(), "the client was closed before the answer came");
-        open.values().forEach(call -> end(call, failure));
+                Failure.Kind.UNKNOWN, found.list().leader(), "the client was closed before the reply arrived");
+        pending.values().forEach(call -> fail(call, failure));
     }
 
-    /** Notes a sign of life. Called on the worker. */
-    void heard() {
-        heardTick = ticks;
+    /** Records that the member has replied. Called on the worker. */
+    void markAlive() {
+        lastReplyTick = ticks;
         silent = false;
     }
 
-    /** Watches the member until it is retired and has no open calls. */
+    /** Watches the member until it is retired and has no pending calls. */
     void watch() {
         route.schedule(this::tick, TICK_NANOS);
     }
 
     private void tick() {
         ticks++;
-        if (delivered) {
-            delivered = false;
-            usedTick = ticks;
+        if (repliedSinceTick) {
+            repliedSinceTick = false;
+            lastUsedTick = ticks;
             stalledTicks = 0;
-            heard();
-        } else if (!open.isEmpty()) {
-            usedTick = ticks;
+            markAlive();
+        } else if (!pending.isEmpty()) {
+            lastUsedTick = ticks;
             stalledTicks++;
         } else {
             stalledTicks = 0;
         }
-        if (ticks - usedTick > IDLE_TICKS) {
+        if (ticks - lastUsedTick > IDLE_TICKS) {
             retire();
         }
-        if (retired && open.isEmpty()) {
+        if (retired && pending.isEmpty()) {
             route.forget(this);
             return;
         }
         watch();
-        long silentTicks = ticks - heardTick;
+        long silentTicks = ticks - lastReplyTick;
         silent = silentTicks >= 2 * PING_TICKS;
         boolean refresh = ticks % REFRESH_TICKS == 0;
         if (silentTicks >= PING_TICKS || refresh) {
             ping();
         }
         if (stalledTicks > 1) {
-            repeatStalledCalls(silentTicks * TICK_NANOS);
+            retryStalledCalls(silentTicks * TICK_NANOS);
         }
         if (stalledTicks > 1 || (refresh && relays)) {
-            route.question(this);
+            route.searchUnlessReplaced(this);
         }
     }
 
-    private void repeatStalledCalls(long silentNanos) {
+    private void retryStalledCalls(long silentNanos) {
         boolean replaced = route.hasOtherLeaderThan(this);
-        for (Call call : open.values()) {
-            boolean hopeless = replaced || silentNanos >= call.patienceNanos;
-            if (hopeless && call.attempt.task().isIdempotent()) {
-                end(
+        for (Call call : pending.values()) {
+            boolean retryDue = replaced || silentNanos >= call.retryAfterNanos;
+            if (retryDue && call.attempt.task().isIdempotent()) {
+                fail(
                         call,
                         new Failure(
                                 Failure.Kind.TIMED_OUT,
@@ -224,19 +224,19 @@ final class ClientTarget {
             return;
         }
         pinging = true;
-        var unused = Calls.members(caller, found.clusterId(), found.address(), PING)
+        var unused = Calls.members(caller, found.clusterId(), found.address(), PING_TIMEOUT)
                 .whenComplete((list, error) -> route.schedule(
                         () -> {
                             pinging = false;
                             if (error == null) {
-                                heard();
-                                Answer answer = new Answer(found.clusterId(), found.address(), list);
-                                if (!route.cluster().accept(answer) || !hasSameLeader(answer)) {
+                                markAlive();
+                                MembersReply reply = new MembersReply(found.clusterId(), found.address(), list);
+                                if (!route.cluster().accept(reply) || !hasSameLeader(reply)) {
                                     retire();
                                 }
                             } else if (stalledTicks == 0 && Calls.is(CallException.Kind.OVERLOADED, error)) {
                                 // With stalled calls, the refusal may come from this client's own limit instead.
-                                heard();
+                                markAlive();
                             }
                         },
                         0));

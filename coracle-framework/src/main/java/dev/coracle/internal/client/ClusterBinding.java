@@ -24,20 +24,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a client with one cluster. The first acceptable answer fixes the cluster's id, and only {@link #followRestored} changes
- * it. Any thread may read {@link #id} and {@link #members}; the rest is confined to the worker, on which futures complete.
+ * Binds a client to one cluster. The first acceptable reply fixes the cluster id, and only {@link #followRestored}
+ * changes it. Any thread may read {@link #id} and {@link #members}; the rest is confined to the worker, on which
+ * futures complete.
  */
 public final class ClusterBinding {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
-    /** How long the first answer may take, which includes starting the transport. */
-    private static final Duration FIRST_QUESTION = Duration.ofSeconds(5);
+    /** The timeout of the first call, which includes starting the transport. */
+    private static final Duration FIRST_CALL_TIMEOUT = Duration.ofSeconds(5);
 
-    private static final Duration QUESTION = Duration.ofSeconds(3);
-    private static final MemberList NOBODY = new MemberList(RawNode.NONE, List.of(), ClusterIdentity.UNKNOWN);
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(3);
+    private static final MemberList NO_MEMBERS = new MemberList(RawNode.NONE, List.of(), ClusterIdentity.UNKNOWN);
 
-    /** What the member at an address has answered, as a member of the cluster with that id. */
-    record Answer(long clusterId, String address, MemberList list) {
+    /** The member list that an address returned, and the id of the cluster that was called. */
+    record MembersReply(long clusterId, String address, MemberList list) {
         boolean knowsLeader() {
             return !list.leaderAddress().isEmpty();
         }
@@ -47,27 +48,27 @@ public final class ClusterBinding {
         }
     }
 
-    private final List<String> given;
+    private final List<String> seeds;
     private final Caller caller;
     private final World.Worker worker;
 
-    /** At most one open question per address, shared by all searches. */
-    private final Map<String, CompletableFuture<Answer>> open = new HashMap<>();
+    /** At most one pending call per address, shared by all searches. */
+    private final Map<String, CompletableFuture<MembersReply>> pending = new HashMap<>();
 
     private volatile long id;
-    private volatile MemberList members = NOBODY;
+    private volatile MemberList members = NO_MEMBERS;
     private String name;
-    private long answers;
+    private long replyCount;
 
     /** @param name the name that the cluster must have, or empty for any */
-    ClusterBinding(List<String> given, String name, Caller caller, World.Worker worker) {
-        this.given = List.copyOf(given);
+    ClusterBinding(List<String> seeds, String name, Caller caller, World.Worker worker) {
+        this.seeds = List.copyOf(seeds);
         this.name = name;
         this.caller = caller;
         this.worker = worker;
     }
 
-    /** The cluster's id, or 0 before the first answer. */
+    /** The cluster's id, or 0 before the first reply. */
     long id() {
         return id;
     }
@@ -76,42 +77,42 @@ public final class ClusterBinding {
         return members;
     }
 
-    /** Tells whether the client would still accept any cluster that answered at this address. */
+    /** Returns whether the client would still accept any cluster that answered at this address. */
     boolean acceptsAnyClusterAt(String address) {
-        return id == 0 && name.isEmpty() && given.contains(address);
+        return id == 0 && name.isEmpty() && seeds.contains(address);
     }
 
-    /** Counts the answers of this client's cluster. */
-    long answers() {
-        return answers;
+    /** The number of replies from this client's cluster so far. */
+    long replyCount() {
+        return replyCount;
     }
 
-    /** The given addresses, then those of the other known members. */
+    /** The seed addresses, then those of the other known members. */
     List<String> addresses() {
-        Set<String> addresses = new LinkedHashSet<>(given);
+        Set<String> addresses = new LinkedHashSet<>(seeds);
         members.members().forEach(member -> addresses.add(member.address()));
         addresses.remove("");
         return new ArrayList<>(addresses);
     }
 
-    /** Tells whether an address has yet to answer an earlier question. */
-    boolean awaits(String address) {
-        return open.containsKey(address);
+    /** Returns whether a call to an address is pending. */
+    boolean hasPendingCall(String address) {
+        return pending.containsKey(address);
     }
 
-    /** Asks an address for the members; fails unless a member of this client's cluster answers. */
-    CompletableFuture<Answer> ask(String address) {
-        CompletableFuture<Answer> answer = open.get(address);
-        if (answer == null) {
-            answer = (id == 0 ? bind(address) : askBound(address))
-                    .whenCompleteAsync((value, error) -> open.remove(address), worker::execute);
-            open.put(address, answer);
+    /** Asks an address for the members; fails unless a member of this client's cluster replies. */
+    CompletableFuture<MembersReply> ask(String address) {
+        CompletableFuture<MembersReply> reply = pending.get(address);
+        if (reply == null) {
+            reply = (id == 0 ? bind(address) : askBound(address))
+                    .whenCompleteAsync((value, error) -> pending.remove(address), worker::execute);
+            pending.put(address, reply);
         }
-        return answer;
+        return reply;
     }
 
-    private CompletableFuture<Answer> bind(String address) {
-        return ClusterProbe.at(caller, address, FIRST_QUESTION)
+    private CompletableFuture<MembersReply> bind(String address) {
+        return ClusterProbe.at(caller, address, FIRST_CALL_TIMEOUT)
                 .thenComposeAsync(
                         found -> {
                             if (id == 0) {
@@ -135,56 +136,57 @@ public final class ClusterBinding {
                         + "\". Correct the name or the address");
     }
 
-    private CompletableFuture<Answer> askBound(String address) {
-        long asked = id;
-        return Calls.members(caller, asked, address, QUESTION)
+    private CompletableFuture<MembersReply> askBound(String address) {
+        long calledId = id;
+        return Calls.members(caller, calledId, address, CALL_TIMEOUT)
                 .thenApplyAsync(
                         list -> {
-                            Answer answer = new Answer(asked, address, list);
-                            if (!accept(answer)) {
+                            MembersReply reply = new MembersReply(calledId, address, list);
+                            if (!accept(reply)) {
                                 throw new CompletionException(
                                         CallException.otherCluster(address + ": another cluster listens there"));
                             }
-                            return answer;
+                            return reply;
                         },
                         worker::execute);
     }
 
-    /** Learns from an answer; returns false if it is not from the cluster that the client has now. */
-    boolean accept(Answer answer) {
-        MemberList list = answer.list();
-        if (answer.clusterId() != id
+    /** Records a reply; returns false if it is not from the client's current cluster. */
+    boolean accept(MembersReply reply) {
+        MemberList list = reply.list();
+        if (reply.clusterId() != id
                 || (!list.isFromOlderMember() && list.cluster().id() != id)) {
             return false;
         }
-        answers++;
+        replyCount++;
         if (name.isEmpty()) {
             name = list.cluster().name();
         }
-        if (answer.knowsLeader() || members.members().isEmpty()) {
+        if (reply.knowsLeader() || members.members().isEmpty()) {
             members = list;
         }
         return true;
     }
 
     /**
-     * Moves to a restored or recovered cluster of the same name at a given address, and asks it; fails if there is none.
+     * Switches to a restored or recovered cluster of the same name at a seed address, and asks it for its members.
+     * Fails if there is none.
      *
-     * @param foreign where other clusters answered in a search of all {@link #addresses}
-     * @param answersBefore {@link #answers} at the start of that search: any answer since then keeps the client where it is
+     * @param foreign the addresses at which other clusters replied in a search of all {@link #addresses}
+     * @param repliesBefore {@link #replyCount} at the start of that search; any later reply prevents the switch
      */
-    CompletableFuture<Answer> followRestored(List<String> foreign, long answersBefore) {
+    CompletableFuture<MembersReply> followRestored(List<String> foreign, long repliesBefore) {
         long old = id;
         List<String> candidates =
-                old == 0 ? List.of() : given.stream().filter(foreign::contains).toList();
+                old == 0 ? List.of() : seeds.stream().filter(foreign::contains).toList();
         return StaggeredCalls.first(
                 worker,
                 candidates,
                 StaggeredCalls.STEP_NANOS,
-                address -> ClusterProbe.at(caller, address, QUESTION)
+                address -> ClusterProbe.at(caller, address, CALL_TIMEOUT)
                         .thenComposeAsync(
                                 found -> {
-                                    if (id == old && answers == answersBefore && isSuccessor(found)) {
+                                    if (id == old && replyCount == repliesBefore && isSuccessor(found)) {
                                         follow(found, address);
                                     }
                                     return askBound(address);
@@ -198,13 +200,13 @@ public final class ClusterBinding {
 
     private void follow(ClusterIdentity found, String address) {
         LOG.warn(
-                "no known member of cluster \"{}\" with id {} answers; the client follows the restored or recovered cluster"
-                        + " with id {} at {}, which may lack the last writes",
+                "no known member of cluster \"{}\" with id {} answers; the client follows the restored or recovered"
+                        + " cluster with id {} at {}, which may lack the last writes",
                 name,
                 Long.toUnsignedString(id),
                 Long.toUnsignedString(found.id()),
                 address);
         id = found.id();
-        members = NOBODY;
+        members = NO_MEMBERS;
     }
 }

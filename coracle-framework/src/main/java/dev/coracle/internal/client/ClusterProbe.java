@@ -18,8 +18,7 @@ import java.util.regex.Pattern;
 
 /** Finds out which cluster listens at an address. */
 final class ClusterProbe {
-
-    // Older members state id and name only in refusals, whose texts are fixed by their release.
+    // Older members reveal the cluster's id and name only in refusals, whose texts are fixed by their release.
     private static final Pattern ID = Pattern.compile("cluster: it is (\\d+) here");
 
     private static final Pattern NAME = Pattern.compile("is not that of this cluster, \"(.+)\"$", Pattern.DOTALL);
@@ -61,8 +60,8 @@ final class ClusterProbe {
         // The member's leader may be gone, and a client without a name must not wait long for that.
         byte[] request = TaskCodec.request(new ReserveIdTask("", address, 0), true, timeout.toNanos() / 5);
         return Calls.send(caller, id, address, CallKind.JOIN_TICKET, request, timeout)
-                .thenApply(Calls.decoding(address, answer -> {
-                    Failure refusal = TaskCodec.readFailure(new ByteReader(answer));
+                .thenApply(Calls.decoding(address, reply -> {
+                    Failure refusal = TaskCodec.readFailure(new ByteReader(reply));
                     Matcher name = NAME.matcher(refusal == null ? "" : refusal.text());
                     return name.find() ? name.group(1) : "";
                 }))

@@ -8,7 +8,7 @@ import dev.coracle.internal.base.HostAndPort;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.client.ClusterBinding.Answer;
+import dev.coracle.internal.client.ClusterBinding.MembersReply;
 import dev.coracle.internal.future.Promise;
 import dev.coracle.internal.request.Attempt;
 import dev.coracle.internal.request.RequestOrigin;
@@ -30,43 +30,43 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The requests of a {@code ClusterClient} that go to particular members instead of the leader. Each ends by its deadline, and
- * when the client is closed.
+ * The requests of a {@code ClusterClient} that go to specific members instead of the leader. Each fails at its deadline
+ * or when the client is closed.
  */
 public final class OperatorCalls {
-    static final Duration MAX_SNAPSHOT = Duration.ofHours(1);
+    static final Duration SNAPSHOT_TIMEOUT = Duration.ofHours(1);
 
-    private static final int MAX_OPEN = 1024;
+    private static final int MAX_PENDING = 1024;
 
-    /** How much later than another member the first address may answer, and still be the source of a backup. */
+    /** How much later than another member the first address may reply and still be the source of a backup. */
     private static final long FIRST_ADDRESS_NANOS = TimeUnit.MILLISECONDS.toNanos(700);
 
-    /** A member's answer to a request for a snapshot. Older members do not first catch up with the leader. */
-    private record Taken(long index, boolean byOlderMember) {
-        static Taken decode(byte[] answer) throws MalformedException {
-            return new Taken(new ByteReader(answer).int64("index"), answer.length == Long.BYTES);
+    /** The reply to a snapshot request. Older members do not catch up with the leader first. */
+    private record SnapshotReply(long index, boolean byOlderMember) {
+        static SnapshotReply decode(byte[] reply) throws MalformedException {
+            return new SnapshotReply(new ByteReader(reply).int64("index"), reply.length == Long.BYTES);
         }
     }
 
     private final ClusterBinding cluster;
     private final Caller caller;
     private final World.Worker worker;
-    private final RequestOrigin side;
+    private final RequestOrigin origin;
     private final Duration timeout;
     private final AtomicLong numbers = new AtomicLong();
 
-    /** Whoever removes a promise completes it. Timers hold only its number, so they do not retain results. */
-    private final ConcurrentSkipListMap<Long, Promise<?>> open = new ConcurrentSkipListMap<>();
+    /** The thread that removes a promise completes it. Timers hold only its number, so they retain no results. */
+    private final ConcurrentSkipListMap<Long, Promise<?>> pending = new ConcurrentSkipListMap<>();
 
     private volatile boolean closed;
 
     public OperatorCalls(
-            ClusterBinding cluster, Caller caller, World.Worker worker, RequestOrigin side, Duration timeout) {
+            ClusterBinding cluster, Caller caller, World.Worker worker, RequestOrigin origin, Duration timeout) {
         this.cluster = cluster;
         this.caller = caller;
         this.worker = worker;
-        this.side = side;
-        this.timeout = timeout.compareTo(MAX_SNAPSHOT) > 0 ? MAX_SNAPSHOT : timeout;
+        this.origin = origin;
+        this.timeout = timeout.compareTo(SNAPSHOT_TIMEOUT) > 0 ? SNAPSHOT_TIMEOUT : timeout;
     }
 
     public CompletableFuture<List<Member>> members() {
@@ -77,11 +77,11 @@ public final class OperatorCalls {
         return run(timeout, () -> find().thenCompose(this::reports));
     }
 
-    private CompletableFuture<List<MemberReport>> reports(Answer found) {
-        // A silent member must get its report before the whole request times out.
-        Duration patience = Collections.min(List.of(StatusCall.PATIENCE, timeout.dividedBy(2)));
+    private CompletableFuture<List<MemberReport>> reports(MembersReply found) {
+        // An unresponsive member must be reported as such before the whole request times out.
+        Duration statusTimeout = Collections.min(List.of(StatusCall.PATIENCE, timeout.dividedBy(2)));
         List<CompletableFuture<MemberReport>> reports = found.list().members().stream()
-                .map(member -> StatusCall.ask(caller, found.clusterId(), member, patience))
+                .map(member -> StatusCall.ask(caller, found.clusterId(), member, statusTimeout))
                 .toList();
         return CompletableFuture.allOf(reports.toArray(CompletableFuture[]::new))
                 .thenApply(done -> reports.stream().map(CompletableFuture::join).toList());
@@ -90,28 +90,28 @@ public final class OperatorCalls {
     public CompletableFuture<Long> snapshot(String address) {
         HostAndPort.require("address", address, 1);
         return run(
-                MAX_SNAPSHOT,
+                SNAPSHOT_TIMEOUT,
                 () -> find()
                         // A cluster of raft-rs's dialect takes snapshots, but refuses to list its members.
-                        .exceptionallyCompose(error ->
-                                cluster.acceptsAnyClusterAt(address) && endedBy(CallException.Kind.REFUSED, error)
-                                        ? CompletableFuture.completedFuture(new Answer(0, address, cluster.members()))
-                                        : CompletableFuture.failedFuture(error))
-                        .thenCompose(found -> take(found.clusterId(), address)
+                        .exceptionallyCompose(error -> cluster.acceptsAnyClusterAt(address)
+                                        && endedBy(CallException.Kind.REFUSED, error)
+                                ? CompletableFuture.completedFuture(new MembersReply(0, address, cluster.members()))
+                                : CompletableFuture.failedFuture(error))
+                        .thenCompose(found -> takeSnapshot(found.clusterId(), address)
                                 .thenCompose(taken -> taken.byOlderMember
                                         ? coverCommitted(found, address, taken)
                                         : CompletableFuture.completedFuture(taken)))
-                        .thenApply(Taken::index));
+                        .thenApply(SnapshotReply::index));
     }
 
-    private CompletableFuture<Taken> take(long clusterId, String address) {
-        byte[] request = new ByteWriter().int64(MAX_SNAPSHOT.toNanos()).toByteArray();
+    private CompletableFuture<SnapshotReply> takeSnapshot(long clusterId, String address) {
+        byte[] request = new ByteWriter().int64(SNAPSHOT_TIMEOUT.toNanos()).toByteArray();
         return callWhileAlive(clusterId, address, CallKind.SNAPSHOT, request)
-                .thenApply(Calls.decoding(address, Taken::decode));
+                .thenApply(Calls.decoding(address, SnapshotReply::decode));
     }
 
     /** Makes an older member's snapshot cover the highest commit index that any member reports. */
-    private CompletableFuture<Taken> coverCommitted(Answer found, String address, Taken first) {
+    private CompletableFuture<SnapshotReply> coverCommitted(MembersReply found, String address, SnapshotReply first) {
         long clusterId = found.clusterId();
         return reports(found).thenCompose(reports -> {
             long commit = reports.stream().mapToLong(MemberReport::commit).max().orElse(0);
@@ -123,24 +123,24 @@ public final class OperatorCalls {
                     .int64(Attempt.lessMargin(timeout.toNanos()))
                     .toByteArray();
             return call(clusterId, address, CallKind.AWAIT_APPLIED, request, timeout)
-                    .thenCompose(applied -> take(clusterId, address))
-                    // That one may have been in progress already; the next one cannot.
+                    .thenCompose(applied -> takeSnapshot(clusterId, address))
+                    // That snapshot may have been in progress already; the next one cannot have been.
                     .thenCompose(taken -> taken.index >= commit
                             ? CompletableFuture.completedFuture(taken)
-                            : take(clusterId, address));
+                            : takeSnapshot(clusterId, address));
         });
     }
 
     /**
-     * Has one member do something that takes as long as a snapshot. The next member is asked as well when one fails or takes
-     * longer than a request may, since its disk may hang.
+     * Runs an operation that may take as long as a snapshot on any one member. If a member fails or exceeds the request
+     * timeout, the next one is asked as well, since its disk may hang.
      */
-    <T> CompletableFuture<T> atAnyMember(Function<Answer, CompletableFuture<T>> work) {
+    <T> CompletableFuture<T> atAnyMember(Function<MembersReply, CompletableFuture<T>> work) {
         return run(
-                MAX_SNAPSHOT,
+                SNAPSHOT_TIMEOUT,
                 () -> find().thenCompose(this::preferFirstAddress).thenCompose(found -> {
                     List<String> order = cluster.addresses();
-                    order.sort(Comparator.comparing(cluster::awaits));
+                    order.sort(Comparator.comparing(cluster::hasPendingCall));
                     order.remove(found.address());
                     order.add(0, found.address());
                     return StaggeredCalls.first(
@@ -151,8 +151,8 @@ public final class OperatorCalls {
                 }));
     }
 
-    /** A restored member has the id of the backup's source, so a slow first connection should not decide which member that is. */
-    private CompletableFuture<Answer> preferFirstAddress(Answer found) {
+    /** A restored member gets the id of the backup's source, so a slow first connection should not change it. */
+    private CompletableFuture<MembersReply> preferFirstAddress(MembersReply found) {
         return StaggeredCalls.first(
                 worker,
                 List.of(cluster.addresses().get(0), found.address()),
@@ -162,19 +162,19 @@ public final class OperatorCalls {
                         : cluster.ask(address).thenApply(first -> first.knowsLeader() ? first : found));
     }
 
-    /** Searches twice if a known cluster is silent: a single lost or slow answer should not fail the request. */
-    private CompletableFuture<Answer> find() {
+    /** Searches twice if a known cluster times out: one lost or slow reply should not fail the request. */
+    private CompletableFuture<MembersReply> find() {
         return search().exceptionallyCompose(error -> cluster.id() != 0 && endedBy(CallException.Kind.DEADLINE, error)
                 ? search()
                 : CompletableFuture.failedFuture(error));
     }
 
-    /** Tells how the last call of a failed search ended. */
+    /** Returns whether the last call of a failed search failed with this kind. */
     private static boolean endedBy(CallException.Kind kind, Throwable error) {
         return Calls.cause(error).getCause() instanceof CallException last && last.kind() == kind;
     }
 
-    private CompletableFuture<Answer> search() {
+    private CompletableFuture<MembersReply> search() {
         return ClientSearch.begin(cluster, worker, ClientSearch.Goal.MEMBER, List.of());
     }
 
@@ -184,9 +184,9 @@ public final class OperatorCalls {
 
     /** A call that may take as long as a snapshot, but fails early if the member stops answering pings. */
     CompletableFuture<byte[]> callWhileAlive(long clusterId, String address, int kind, byte[] request) {
-        CompletableFuture<byte[]> call = call(clusterId, address, kind, request, MAX_SNAPSHOT);
+        CompletableFuture<byte[]> call = call(clusterId, address, kind, request, SNAPSHOT_TIMEOUT);
         CompletableFuture<byte[]> result = call.copy();
-        var unused = result.whenComplete((answer, error) -> call.cancel(false));
+        var unused = result.whenComplete((reply, error) -> call.cancel(false));
         watch(clusterId, address, result);
         return result;
     }
@@ -214,13 +214,13 @@ public final class OperatorCalls {
 
     /** Starts a request on the worker, and returns a future that may be handed to the application. */
     <T> CompletableFuture<T> run(Duration limit, Supplier<CompletableFuture<T>> request) {
-        Promise<T> promise = side.newPromise();
+        Promise<T> promise = origin.newPromise();
         long number = numbers.incrementAndGet();
-        open.put(number, promise);
+        pending.put(number, promise);
         if (closed) {
             close();
-        } else if (open.size() > MAX_OPEN) {
-            fail(number, new IOException("the client has " + MAX_OPEN + " open requests already: wait for them"));
+        } else if (pending.size() > MAX_PENDING) {
+            fail(number, new IOException("the client has " + MAX_PENDING + " open requests already: wait for them"));
         } else {
             worker.schedule(
                     () -> fail(number, new IOException("no answer in time, which is " + limit.toMillis() + " ms")),
@@ -230,7 +230,7 @@ public final class OperatorCalls {
                     .whenComplete((value, error) -> {
                         if (error != null) {
                             fail(number, Calls.cause(error));
-                        } else if (open.remove(number) != null) {
+                        } else if (pending.remove(number) != null) {
                             promise.answer(value);
                         }
                     });
@@ -239,7 +239,7 @@ public final class OperatorCalls {
     }
 
     private void fail(long number, Throwable error) {
-        Promise<?> promise = open.remove(number);
+        Promise<?> promise = pending.remove(number);
         if (promise != null) {
             promise.fail(error);
         }
@@ -247,6 +247,6 @@ public final class OperatorCalls {
 
     public void close() {
         closed = true;
-        open.keySet().forEach(number -> fail(number, new IOException("the client was closed")));
+        pending.keySet().forEach(number -> fail(number, new IOException("the client was closed")));
     }
 }

@@ -24,21 +24,21 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a data directory is: a node of a cluster, with an id and an incarnation. A small text file, {@code cluster}, lines
- * of {@code key=value} with a checksum in the last one, replaced as a whole. Immutable.
+ * The identity of a data directory: its cluster, node id and incarnation. Stored in the text file {@code cluster} as
+ * {@code key=value} lines followed by a checksum, and always replaced as a whole. Immutable.
  *
- * @param dialect whose bytes the cluster speaks, from its creation and for good
- * @param clusterId the cluster, not 0
+ * @param dialect the cluster's wire and log format, fixed at its creation
+ * @param clusterId the cluster's id, not 0
  * @param clusterName the cluster's name
  * @param id the node's id
- * @param incarnation the directory's identity, random, not 0
- * @param state how far the node is
- * @param address the address that the node had last
- * @param firstMembers the members with which the cluster began, if this node was one of them; else empty. In a cluster
- *     of raft-rs's dialect: those whose configuration this node began with, which are those of its ticket if it joined
- * @param peers where members were last known to listen, by id: hints for the time before the log is read
- * @param confirmed the incarnations that this node confirmed of others, by id: promises never to accept another
- * @param past who was a member once, in a cluster of raft-rs's dialect, whose snapshots do not say it
+ * @param incarnation the directory's random id, not 0
+ * @param state the node's membership state
+ * @param address the node's last address
+ * @param firstMembers the cluster's initial members if this node was one of them, otherwise empty. In raft-rs's
+ *     dialect: this node's initial configuration, which comes from its ticket if it joined
+ * @param peers the last known addresses by id, used until the log is read
+ * @param confirmed the incarnations that this node confirmed, by id; it must never accept different ones
+ * @param past the former members; only for raft-rs's dialect, whose snapshots do not record them
  */
 public record ClusterFile(
         Dialect dialect,
@@ -53,10 +53,10 @@ public record ClusterFile(
         SortedMap<Long, Long> confirmed,
         Past past) {
     /**
-     * What is over and is not to be forgotten.
+     * The record of former members.
      *
-     * @param removed the ids of those that are members no more
-     * @param nextId an id above every one that ever was a member's, as far as this node heard; at least 1
+     * @param removed the ids of removed members
+     * @param nextId an id above all member ids that this node has seen; at least 1
      */
     public record Past(SortedSet<Long> removed, long nextId) {
         public static final Past NONE = new Past(Collections.emptySortedSet(), 1);
@@ -68,15 +68,15 @@ public record ClusterFile(
         }
     }
 
-    /** How far a node is. */
+    /** A node's membership state. */
     public enum State {
-        /** It never took part: it has not voted, and has no log that counts. */
+        /** Has never participated: it has not voted, and its log does not count. */
         NEW,
-        /** It takes part; its own log does not contain it yet. */
+        /** Participates, but its own log does not list it as a member yet. */
         JOINING,
-        /** It is a member. */
+        /** Is a member. */
         MEMBER,
-        /** It has left, or was removed. */
+        /** Has left or was removed. */
         LEFT
     }
 
@@ -105,17 +105,17 @@ public record ClusterFile(
     }
 
     public ClusterFile withConfirmed(long other, long otherIncarnation) {
-        SortedMap<Long, Long> more = Ids.byId();
-        more.putAll(confirmed);
-        more.put(other, otherIncarnation);
-        return with(state, address, peers, more, past);
+        SortedMap<Long, Long> updated = Ids.byId();
+        updated.putAll(confirmed);
+        updated.put(other, otherIncarnation);
+        return with(state, address, peers, updated, past);
     }
 
     public ClusterFile withPast(Past newPast) {
         return with(state, address, peers, confirmed, newPast);
     }
 
-    /** The same directory as the only member of another cluster. */
+    /** Returns a copy in which this node is the only member of a new cluster. */
     public ClusterFile inNewCluster(long newClusterId) {
         SortedMap<Long, String> alone = Ids.byId();
         alone.put(id, address);
@@ -133,7 +133,7 @@ public record ClusterFile(
                 past);
     }
 
-    /** The same directory; only this changes in its life. */
+    /** Returns a copy with new values for the fields that can change within one cluster. */
     private ClusterFile with(
             State newState,
             String newAddress,
@@ -154,7 +154,7 @@ public record ClusterFile(
                 newPast);
     }
 
-    /** The file in a directory; null if there is none. */
+    /** Reads a directory's cluster file; returns null if there is none. */
     public static @Nullable ClusterFile read(Disk disk, Path directory) throws StorageException {
         Path path = directory.resolve(NAME);
         try {
@@ -209,10 +209,10 @@ public record ClusterFile(
                     "first-member." + Long.toUnsignedString(member.id()),
                     member.role().name().toLowerCase(Locale.ROOT) + " " + member.address());
         }
-        peers.forEach((peer, at) -> line(text, "peer." + Long.toUnsignedString(peer), at));
-        confirmed.forEach(
-                (other, its) -> line(text, "confirmed." + Long.toUnsignedString(other), Long.toHexString(its)));
-        // A version that does not know these keys passes over them, since they have no dot.
+        peers.forEach((peer, peerAddress) -> line(text, "peer." + Long.toUnsignedString(peer), peerAddress));
+        confirmed.forEach((other, otherIncarnation) ->
+                line(text, "confirmed." + Long.toUnsignedString(other), Long.toHexString(otherIncarnation)));
+        // Older versions skip these keys because they contain no dot.
         if (!past.removed().isEmpty()) {
             line(
                     text,
@@ -239,9 +239,9 @@ public record ClusterFile(
     private static ClusterFile parse(Path path, String text) throws StorageException {
         int last = text.lastIndexOf("crc32c=");
         if (last < 0 || !text.substring(last).equals(checksumLine(text.substring(0, last)))) {
-            throw damaged(path, "its checksum, which must stand in the last line, is missing or wrong");
+            throw damaged(path, "its checksum, which must be in the last line, is missing or wrong");
         }
-        Map<String, String> single = new TreeMap<>();
+        Map<String, String> values = new TreeMap<>();
         List<Member> firstMembers = new ArrayList<>();
         SortedMap<Long, String> peers = Ids.byId();
         SortedMap<Long, Long> confirmed = Ids.byId();
@@ -252,7 +252,7 @@ public record ClusterFile(
                 String value = line.substring(equals + 1);
                 int dot = key.indexOf('.');
                 if (dot < 0) {
-                    single.put(key, value);
+                    values.put(key, value);
                     continue;
                 }
                 long id = Long.parseUnsignedLong(key.substring(dot + 1));
@@ -263,35 +263,35 @@ public record ClusterFile(
                     default -> throw damaged(path, "the key " + key + " is not known");
                 }
             }
-            String format = value(path, single, "format");
+            String format = value(path, values, "format");
             if (!format.equals(Integer.toString(FORMAT))) {
                 throw new StorageException(path + " has format " + format + ", this version reads format " + FORMAT
                         + ": start the version that wrote it, or a newer one");
             }
             SortedSet<Long> removed = new TreeSet<>(Long::compareUnsigned);
-            for (String gone : single.getOrDefault("removed", "").split(",", -1)) {
-                if (!gone.isEmpty()) {
-                    removed.add(Long.parseUnsignedLong(gone));
+            for (String removedId : values.getOrDefault("removed", "").split(",", -1)) {
+                if (!removedId.isEmpty()) {
+                    removed.add(Long.parseUnsignedLong(removedId));
                 }
             }
             return new ClusterFile(
-                    dialect(path, value(path, single, "dialect")),
-                    Long.parseUnsignedLong(value(path, single, "cluster-id"), 16),
-                    value(path, single, "cluster-name"),
-                    Long.parseUnsignedLong(value(path, single, "node-id")),
-                    Long.parseUnsignedLong(value(path, single, "incarnation"), 16),
-                    State.valueOf(value(path, single, "state").toUpperCase(Locale.ROOT)),
-                    value(path, single, "address"),
+                    dialect(path, value(path, values, "dialect")),
+                    Long.parseUnsignedLong(value(path, values, "cluster-id"), 16),
+                    value(path, values, "cluster-name"),
+                    Long.parseUnsignedLong(value(path, values, "node-id")),
+                    Long.parseUnsignedLong(value(path, values, "incarnation"), 16),
+                    State.valueOf(value(path, values, "state").toUpperCase(Locale.ROOT)),
+                    value(path, values, "address"),
                     firstMembers,
                     peers,
                     confirmed,
-                    new Past(removed, Long.parseUnsignedLong(single.getOrDefault("next-id", "1"))));
+                    new Past(removed, Long.parseUnsignedLong(values.getOrDefault("next-id", "1"))));
         } catch (IllegalArgumentException e) {
             throw damaged(path, e.getMessage());
         }
     }
 
-    /** A dialect as people write it: {@code native}, {@code raft-rs}. */
+    /** The dialect's name in files and messages: {@code native} or {@code raft-rs}. */
     public static String dialectText(Dialect dialect) {
         return dialect.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
@@ -302,11 +302,11 @@ public record ClusterFile(
                 return dialect;
             }
         }
-        throw new StorageException(path + " is of a cluster of the dialect " + text
-                + ", this version runs native ones and those of raft-rs");
+        throw new StorageException(path + " belongs to a cluster of the dialect " + text
+                + ", this version supports only native and raft-rs");
     }
 
-    /** Tells whether the node is one of those that the cluster began with. */
+    /** Returns whether this node is one of the cluster's initial members. */
     public boolean isFirstMember() {
         return firstMembers.stream().anyMatch(first -> first.id() == id);
     }
@@ -327,15 +327,15 @@ public record ClusterFile(
         return value;
     }
 
-    private static StorageException damaged(Path path, @Nullable String why) {
+    private static StorageException damaged(Path path, @Nullable String reason) {
         return new StorageException(
-                path + " is damaged: " + why + ". Put back what it was; or remove this node from its cluster"
+                path + " is damaged: " + reason + ". Restore its original content; or remove this node from its cluster"
                         + " and let it join again with an empty directory");
     }
 
-    public static StorageException failed(String what, Path path, IOException cause) {
+    public static StorageException failed(String action, Path path, IOException cause) {
         return new StorageException(
-                "cannot " + what + " " + path + ": " + cause
+                "cannot " + action + " " + path + ": " + cause
                         + ". See what the system says about the disk and the permissions, then start again",
                 cause);
     }

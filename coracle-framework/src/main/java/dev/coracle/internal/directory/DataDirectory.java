@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node's directory, locked: the file that says what it is, the log and the snapshots. Or, of a node that keeps nothing,
- * what such a file would say, and no directory at all.
+ * A node's locked data directory, with the cluster file, the log and the snapshots. For an in-memory node there is no
+ * directory, and this only holds the content of the cluster file.
  */
 public final class DataDirectory implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
@@ -24,42 +24,42 @@ public final class DataDirectory implements AutoCloseable {
     private static final String LOCK = "lock";
     private static final String WAL = "wal";
 
-    /** A log that is not of etcd's kind, and would not find its own files among those. */
+    /** The subdirectory for a custom log store, whose files must not mix with those of the WAL. */
     private static final String OTHER_LOG = "log";
 
     private static final String TEMPORARY_SUFFIX = ".tmp";
 
-    /** Of the file beside a log that says how much of it is durable. */
+    /** The suffix of the file next to a log that records how much of the log is durable. */
     private static final String SYNCED_SUFFIX = ".synced";
 
-    /** What a node that keeps nothing is said to be in. */
-    private static final Path NOWHERE = Path.of("memory");
+    /** The path reported for an in-memory node. */
+    private static final Path IN_MEMORY_PATH = Path.of("memory");
 
     private static final String SNAPSHOTS = "snap";
 
-    /** Null in memory, as the lock. */
+    /** Null for an in-memory node, as is {@link #lock}. */
     private final @Nullable Disk disk;
 
     private final Path path;
     private final String logName;
     private final @Nullable DiskFile lock;
 
-    /** Changed under the lock. Requests read it, and must not wait for a disk that hangs. */
+    /** Written while synchronized. Volatile, because requests read it and must not wait for a hanging disk. */
     private volatile @Nullable ClusterFile file;
 
-    /** Set while a member has joined to vote and does not vote yet. */
+    /** Set while a member that joined as a voter awaits its promotion. */
     private final MarkerFile awaitsVote;
 
     /** Set before a founder's cluster file is written; its value is {@link #stoppedBy}. */
     private final MarkerFile founder;
 
-    /** Set from before a restore's first write until its last one, the cluster file. While it is set, data may be deleted. */
+    /** Set from before a restore's first write until its last, the cluster file. Data may be deleted meanwhile. */
     private final MarkerFile restoring;
 
-    /** Not this object's own: requests ask what the directory is, and must not wait for a disk that hangs. */
+    /** A separate lock, so that a hanging write of the start history does not block other users of this object. */
     private final Object startsLock = new Object();
 
-    /** The starts with this directory; null if they cannot be written, or not any more. Guarded by {@link #startsLock}. */
+    /** The start history; null if it cannot be written or the directory is closed. Guarded by {@link #startsLock}. */
     private @Nullable StartHistory starts;
 
     /** Guarded by this. */
@@ -77,17 +77,17 @@ public final class DataDirectory implements AutoCloseable {
         restoring = new MarkerFile(disk, path, "restoring");
     }
 
-    /** What a node has in place of a directory that keeps nothing. */
+    /** Creates the stand-in for an in-memory node. */
     public static DataDirectory inMemory() {
-        return new DataDirectory(null, NOWHERE, WAL, null, null);
+        return new DataDirectory(null, IN_MEMORY_PATH, WAL, null, null);
     }
 
-    /** Creates the directory if it is missing, and locks it. The node has a log of etcd's kind. */
+    /** Creates the directory if it is missing, and locks it. For a node with the default WAL. */
     public static DataDirectory open(Disk disk, Path path) throws StartException, StorageException {
         return open(disk, path, WAL);
     }
 
-    /** The same for a node that has another kind of log. */
+    /** Like {@link #open(Disk, Path)}, for a node with a custom log store. */
     public static DataDirectory openWithOtherLog(Disk disk, Path path) throws StartException, StorageException {
         return open(disk, path, OTHER_LOG);
     }
@@ -103,7 +103,7 @@ public final class DataDirectory implements AutoCloseable {
         boolean done = false;
         try {
             DataDirectory directory = new DataDirectory(disk, path, logName, lock, ClusterFile.read(disk, path));
-            directory.readMarks(disk);
+            directory.readMarkers(disk);
             done = true;
             return directory;
         } finally {
@@ -113,17 +113,17 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    private void readMarks(Disk kept) throws StorageException {
+    private void readMarkers(Disk storage) throws StorageException {
         try {
-            for (String name : kept.list(path)) {
-                List.of(awaitsVote, founder, restoring).forEach(mark -> mark.recognize(name));
+            for (String name : storage.list(path)) {
+                List.of(awaitsVote, founder, restoring).forEach(marker -> marker.recognize(name));
             }
         } catch (IOException e) {
             throw ClusterFile.failed("list", path, e);
         }
         if (file != null && isRestoring()) {
-            // A restore was killed right after its last write, which must be durable before the mark goes.
-            file.write(kept, path);
+            // A restore was killed right after its last write, which must be durable before the marker is removed.
+            file.write(storage, path);
             restoring.set(null);
         }
     }
@@ -157,14 +157,14 @@ public final class DataDirectory implements AutoCloseable {
         return new StartException(
                 StartException.Kind.IN_USE,
                 "the data directory " + path
-                        + " is in use by another node. Stop that one, or give this node a directory" + " of its own");
+                        + " is in use by another node. Stop that one, or give this node a directory of its own");
     }
 
     public Path path() {
         return path;
     }
 
-    /** How much room the disk has, or -1 if that is not known. */
+    /** The free disk space, or -1 if it is unknown. */
     public long usableBytes() {
         try {
             return disk == null ? -1 : disk.usableSpace(path);
@@ -181,7 +181,7 @@ public final class DataDirectory implements AutoCloseable {
         return path.resolve(SNAPSHOTS);
     }
 
-    /** What the directory is; null if it is empty. */
+    /** The cluster file; null if the directory holds no member. */
     public @Nullable ClusterFile file() {
         return file;
     }
@@ -191,12 +191,12 @@ public final class DataDirectory implements AutoCloseable {
         return Objects.requireNonNull(file);
     }
 
-    /** How what the directory is changes. */
+    /** An update of the cluster file. */
     public interface Change {
         ClusterFile of(ClusterFile file);
     }
 
-    /** Says what the directory is from now on. */
+    /** Replaces the cluster file durably, which also completes a restore. */
     public synchronized void become(ClusterFile newFile) throws StorageException {
         requireOpen();
         if (!newFile.equals(file)) {
@@ -214,7 +214,7 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    /** Changes what the directory is. */
+    /** Updates the cluster file durably and returns the result. */
     public synchronized ClusterFile change(Change change) throws StorageException {
         ClusterFile current = file;
         if (current == null) {
@@ -225,24 +225,24 @@ public final class DataDirectory implements AutoCloseable {
         return changed;
     }
 
-    /** Tells whether this member has joined to vote and does not vote yet. */
+    /** Returns whether this member joined as a voter and still awaits its promotion. */
     public boolean awaitsVote() {
         return awaitsVote.value() != null;
     }
 
-    /** Remembers whether this member has joined to vote and does not vote yet, durably. */
+    /** Durably sets {@link #awaitsVote()}. Does nothing once the directory is closed. */
     public synchronized void setAwaitsVote(boolean awaits) throws StorageException {
         if (!closed) {
             awaitsVote.set(awaits ? "" : null);
         }
     }
 
-    /** Tells whether this member began its cluster alone and empty, and may yet turn out to have begun a second one. */
+    /** Returns whether this member created its cluster alone and empty, so that it may prove to be a duplicate. */
     public boolean isFounder() {
         return founder.value() != null;
     }
 
-    /** Remembers that durably, and forgets {@link #stoppedBy}. */
+    /** Durably sets {@link #isFounder}, and clears {@link #stoppedBy}. */
     public synchronized void setFounder(boolean isFounder) throws StorageException {
         requireOpen();
         founder.set(isFounder ? "" : null);
@@ -254,21 +254,21 @@ public final class DataDirectory implements AutoCloseable {
         return other == null || other.isEmpty() ? null : other;
     }
 
-    /** Remembers durably that another cluster's call stops this founder. */
+    /** Durably records that another cluster's call stopped this founder. */
     public synchronized void setStoppedBy(String clusterId) throws StorageException {
         requireOpen();
         founder.set(clusterId);
     }
 
-    /** Tells whether a restore has begun here and has not ended. */
+    /** Returns whether the directory holds an unfinished restore. */
     public boolean isRestoring() {
         return restoring.value() != null;
     }
 
     /**
-     * Marks the directory as being restored, and deletes what an unfinished restore has left. {@link #become} ends that.
+     * Marks the directory as being restored until {@link #become}, and deletes the remains of an unfinished restore.
      *
-     * @throws StartException if it holds other data
+     * @throws StartException if the directory holds other data
      */
     public synchronized void beginRestore() throws StartException, StorageException {
         if (!isRestoring() && (file != null || holdsAnyLog() || holdsFiles(snapshots()))) {
@@ -277,30 +277,30 @@ public final class DataDirectory implements AutoCloseable {
                     path + " holds a member, or what is left of one: restore into an empty directory");
         }
         restoring.set("");
-        Disk kept = Objects.requireNonNull(disk);
+        Disk storage = Objects.requireNonNull(disk);
         try {
             for (String name : List.of(WAL, OTHER_LOG, SNAPSHOTS)) {
                 // The folders themselves may be links or mount points.
-                if (kept.exists(path.resolve(name))) {
-                    empty(kept, path.resolve(name));
+                if (storage.exists(path.resolve(name))) {
+                    deleteContents(storage, path.resolve(name));
                 }
-                if (kept.exists(path.resolve(name + SYNCED_SUFFIX))) {
-                    kept.delete(path.resolve(name + SYNCED_SUFFIX));
+                if (storage.exists(path.resolve(name + SYNCED_SUFFIX))) {
+                    storage.delete(path.resolve(name + SYNCED_SUFFIX));
                 }
             }
-            kept.syncDirectory(path);
+            storage.syncDirectory(path);
         } catch (IOException e) {
             throw ClusterFile.failed("delete an unfinished restore in", path, e);
         }
     }
 
-    private static void empty(Disk disk, Path folder) throws IOException {
+    private static void deleteContents(Disk disk, Path folder) throws IOException {
         for (String name : disk.list(folder)) {
             Path child = folder.resolve(name);
             try {
                 disk.delete(child);
             } catch (DirectoryNotEmptyException e) {
-                empty(disk, child);
+                deleteContents(disk, child);
                 disk.delete(child);
             }
         }
@@ -308,11 +308,11 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /**
-     * Notes a start, durably.
+     * Durably records a start.
      *
-     * @param random makes the id of the start
-     * @return the ids of the last starts, this one last; none if they cannot be written, so that a disk that is full, or
-     *     that can only be read, keeps no member from running
+     * @param random the random part of the start's id
+     * @return the ids of the latest starts, ending with this one; empty if they cannot be written, so that a full or
+     *     read-only disk does not prevent the start
      */
     public List<Long> noteStart(long random) {
         if (disk == null) {
@@ -335,7 +335,7 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    /** Notes that another member has let the last start in. */
+    /** Records that another member has admitted the latest start. */
     public void startAdmitted() {
         synchronized (startsLock) {
             if (disk == null
@@ -347,18 +347,18 @@ public final class DataDirectory implements AutoCloseable {
                 starts = starts.withAdmitted();
                 starts.write(disk, path);
             } catch (IOException e) {
-                // That counts only after many starts that nobody has let in.
+                // The record only matters after many starts that no member admitted.
                 LOG.debug("{} cannot be written", path.resolve(StartHistory.NAME), e);
             }
         }
     }
 
-    /** Tells whether there is a log of the kind that this node has. */
+    /** Returns whether there is a log of this node's kind. */
     public boolean holdsLog() throws StorageException {
         return holdsFiles(log());
     }
 
-    /** Tells whether there is a log of any kind. */
+    /** Returns whether there is a log of any kind. */
     public boolean holdsAnyLog() throws StorageException {
         return holdsFiles(path.resolve(WAL)) || holdsFiles(path.resolve(OTHER_LOG));
     }
@@ -374,19 +374,19 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /**
-     * Sets aside what a node left that is no member any more, so that another one can begin here; nothing is deleted. The
-     * file that says so goes last: a crash in between finds it again.
+     * Renames the files of a former member so that a new one can start here; nothing is deleted. The cluster file is
+     * renamed last, so that the operation is repeated after a crash.
      */
     public synchronized void setAside(long id) throws StorageException {
         String suffix = ".left-" + Long.toUnsignedString(id);
-        Disk kept = Objects.requireNonNull(disk, "what is in memory is gone and need not be set aside");
+        Disk storage = Objects.requireNonNull(disk, "an in-memory node has no files to set aside");
         for (String name : List.of(WAL, OTHER_LOG, SNAPSHOTS, StartHistory.NAME, ClusterFile.NAME)) {
             Path from = path.resolve(name);
             try {
-                if (kept.exists(from)) {
-                    kept.rename(from, freeName(kept, name + suffix));
+                if (storage.exists(from)) {
+                    storage.rename(from, freeName(storage, name + suffix));
                 }
-                kept.syncDirectory(path);
+                storage.syncDirectory(path);
             } catch (IOException e) {
                 throw ClusterFile.failed("rename", from, e);
             }
@@ -394,16 +394,16 @@ public final class DataDirectory implements AutoCloseable {
         file = null;
     }
 
-    /** A name that is not taken: some clusters give a node's id again. */
-    private Path freeName(Disk kept, String name) throws IOException {
+    /** Finds an unused file name, since some clusters reuse node ids. */
+    private Path freeName(Disk storage, String name) throws IOException {
         Path free = path.resolve(name);
-        for (int number = 2; kept.exists(free); number++) {
+        for (int number = 2; storage.exists(free); number++) {
             free = path.resolve(name + "-" + number);
         }
         return free;
     }
 
-    /** Waits for a change that is under way, so that nothing is written here once the lock is gone. */
+    /** Unlocks the directory. Waits for a write in progress, so that nothing is written without the lock. */
     @Override
     public synchronized void close() {
         closed = true;
@@ -419,7 +419,7 @@ public final class DataDirectory implements AutoCloseable {
         try {
             lock.close();
         } catch (IOException e) {
-            // Nothing was written; the lock ends with the process at the latest.
+            // Nothing was written, and the lock is released when the process exits.
         }
     }
 }

@@ -8,9 +8,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A fact about a data directory, kept as an empty file named {@code NAME} or {@code NAME.VALUE}. Older versions leave such a
- * file alone, whereas they would lose a line of the cluster file. A new value is a rename, so it is atomic and needs no
- * space. The caller serializes changes; reading never blocks.
+ * A flag of a data directory, stored as an empty file named {@code NAME} or {@code NAME.VALUE}. Older versions ignore
+ * such a file, whereas they would drop a new line in the cluster file. Changing the value is a rename, so it is atomic
+ * and needs no space. The caller serializes changes; reading never blocks.
  */
 final class MarkerFile {
     /** Null for a member in memory. */
@@ -26,7 +26,7 @@ final class MarkerFile {
         this.name = name;
     }
 
-    /** Takes the value from a file of the directory, if that file is this mark. */
+    /** Takes the value from a file name, if the file is this marker. */
     void recognize(String fileName) {
         if (fileName.equals(name)) {
             value = "";
@@ -35,13 +35,13 @@ final class MarkerFile {
         }
     }
 
-    /** Null if the mark is not set; empty if it is set without a value. */
+    /** Null if the marker is not set; empty if it is set without a value. */
     @Nullable
     String value() {
         return value;
     }
 
-    /** Sets the mark durably, or removes it if the value is null. */
+    /** Sets the marker durably, or removes it if the value is null. */
     void set(@Nullable String newValue) throws StorageException {
         String old = value;
         if (disk != null && !Objects.equals(old, newValue)) {

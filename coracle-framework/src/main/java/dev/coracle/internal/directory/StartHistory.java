@@ -10,38 +10,38 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * The starts of a data directory, which tell the directory from its copies: neither knows the other's later starts. The upper
- * half of an id counts the starts from an arbitrary value, and the lower half is random.
+ * The latest starts of a data directory. They distinguish it from its copies, since neither knows the other's later
+ * starts. The upper half of a start's id is a counter with an arbitrary origin, and the lower half is random.
  *
- * <p>The last ones are in the file {@code starts}, which is overwritten in place, so that a start needs no room on the disk.
- * Its first two places are written in turn; older versions know only these. As they share a physical block, which a crash may
- * damage as a whole, a third place in the next block repeats each write after it is synced.
+ * <p>The file {@code starts} is overwritten in place, so that a start needs no free disk space. Its first two slots are
+ * written alternately; older versions know only these. They share a physical block, which a crash may damage as a
+ * whole, so each write is repeated in a third slot in the next block after it is synced.
  *
- * @param generation how often the file was written; the place with the higher one counts
- * @param admitted how many of the ids are known to have been let in by another member, or are older than one that was
- * @param ids the oldest first, at most {@value #MOST}
+ * @param generation the number of writes; the slot with the highest one is valid
+ * @param admitted the number of ids up to the last one that another member is known to have admitted
+ * @param ids oldest first, at most {@value #MAX_STARTS}
  */
 public record StartHistory(long generation, int admitted, List<Long> ids) {
     static final String NAME = "starts";
 
-    static final int MOST = 32;
+    static final int MAX_STARTS = 32;
 
     /**
-     * How many ids that perhaps nobody knows are kept at least. More of them do not supplant those that others know: a
-     * member that fails at each start must not forget by which start the others remember it.
+     * The room reserved for starts that no member may have seen. Further ones do not evict admitted starts: a member in
+     * a crash loop must keep the start that the others remember.
      */
     private static final int MAX_UNKNOWN = 8;
 
-    /** How far back a start counts as forgotten; not far, since the ids of older versions are random in both halves. */
-    private static final int MAX_FORGOTTEN = 1 << 20;
+    /** The maximum age of a start that counts as evicted. Small, since older versions' ids are entirely random. */
+    private static final int MAX_EVICTED_AGE = 1 << 20;
 
     private static final long COUNT_UNIT = 1L << Integer.SIZE;
     private static final int SPARE_POSITION = 4_096;
-    private static final int PLACE_BYTES = 512;
+    private static final int SLOT_BYTES = 512;
     private static final int CHECKSUM_BYTES = Integer.BYTES;
     private static final StartHistory EMPTY = new StartHistory(0, 0, List.of());
 
-    /** What is in a directory; empty if there is nothing, or nothing whole. */
+    /** Reads a directory's history; empty if the file is missing or has no intact slot. */
     static StartHistory read(Disk disk, Path directory) throws IOException {
         Path path = directory.resolve(NAME);
         if (!disk.exists(path)) {
@@ -49,9 +49,9 @@ public record StartHistory(long generation, int admitted, List<Long> ids) {
         }
         StartHistory newest = EMPTY;
         try (DiskFile file = disk.open(path, Disk.Mode.READ)) {
-            for (int position : new int[] {0, PLACE_BYTES, SPARE_POSITION}) {
-                ByteBuffer bytes = ByteBuffer.allocate(PLACE_BYTES);
-                if (file.read(bytes, position) == PLACE_BYTES) {
+            for (int position : new int[] {0, SLOT_BYTES, SPARE_POSITION}) {
+                ByteBuffer bytes = ByteBuffer.allocate(SLOT_BYTES);
+                if (file.read(bytes, position) == SLOT_BYTES) {
                     StartHistory found = decode(bytes.flip());
                     newest = found.generation > newest.generation ? found : newest;
                 }
@@ -63,14 +63,14 @@ public record StartHistory(long generation, int admitted, List<Long> ids) {
     /** Writes this to a directory, durably. */
     void write(Disk disk, Path directory) throws IOException {
         Path path = directory.resolve(NAME);
-        boolean there = disk.exists(path);
-        try (DiskFile file = disk.open(path, there ? Disk.Mode.WRITE : Disk.Mode.CREATE_NEW)) {
-            file.write(encode(), generation % 2 * PLACE_BYTES);
+        boolean exists = disk.exists(path);
+        try (DiskFile file = disk.open(path, exists ? Disk.Mode.WRITE : Disk.Mode.CREATE_NEW)) {
+            file.write(encode(), generation % 2 * SLOT_BYTES);
             file.sync();
             file.write(encode(), SPARE_POSITION);
             file.sync();
         }
-        if (!there) {
+        if (!exists) {
             disk.syncDirectory(directory);
         }
     }
@@ -82,33 +82,33 @@ public record StartHistory(long generation, int admitted, List<Long> ids) {
                 : ((ids.get(ids.size() - 1) + COUNT_UNIT) & -COUNT_UNIT) | (random & (COUNT_UNIT - 1));
     }
 
-    /** Tells whether a start may belong to a history: it is among the ids, or so old that it had to make room. */
+    /** Returns whether a start may belong to a history: it is among the ids, or old enough to have been evicted. */
     public static boolean mayInclude(List<Long> ids, long start) {
         int age = (int) (ids.get(0) >>> Integer.SIZE) - (int) (start >>> Integer.SIZE);
-        return ids.contains(start) || (ids.size() == MOST && age > 0 && age <= MAX_FORGOTTEN);
+        return ids.contains(start) || (ids.size() == MAX_STARTS && age > 0 && age <= MAX_EVICTED_AGE);
     }
 
-    /** This, with one more start. */
+    /** Returns a copy with one more start. */
     StartHistory with(long start) {
-        List<Long> more = new ArrayList<>(ids);
-        more.add(start);
+        List<Long> updated = new ArrayList<>(ids);
+        updated.add(start);
         int known = admitted;
-        if (more.size() > MOST) {
-            boolean manyUnknown = more.size() - known > MAX_UNKNOWN;
-            // The first unknown ones stay: a member may have let one in just before a crash.
-            more.remove(manyUnknown ? known + MAX_UNKNOWN / 2 : 0);
+        if (updated.size() > MAX_STARTS) {
+            boolean manyUnknown = updated.size() - known > MAX_UNKNOWN;
+            // Keep the oldest unknown starts: a member may have admitted one just before a crash.
+            updated.remove(manyUnknown ? known + MAX_UNKNOWN / 2 : 0);
             known -= manyUnknown ? 0 : 1;
         }
-        return new StartHistory(generation + 1, known, List.copyOf(more));
+        return new StartHistory(generation + 1, known, List.copyOf(updated));
     }
 
-    /** This, now that another member has let the last start in. */
+    /** Returns a copy in which the latest start is admitted. */
     StartHistory withAdmitted() {
         return new StartHistory(generation + 1, ids.size(), ids);
     }
 
     private ByteBuffer encode() {
-        ByteBuffer bytes = ByteBuffer.allocate(PLACE_BYTES);
+        ByteBuffer bytes = ByteBuffer.allocate(SLOT_BYTES);
         bytes.putInt(0).putLong(generation).putInt(admitted).putInt(ids.size());
         ids.forEach(bytes::putLong);
         return bytes.putInt(0, checksum(bytes)).clear();
@@ -121,7 +121,7 @@ public record StartHistory(long generation, int admitted, List<Long> ids) {
         long generation = bytes.getLong();
         int admitted = bytes.getInt();
         int count = bytes.getInt();
-        if (admitted < 0 || admitted > count || count > MOST) {
+        if (admitted < 0 || admitted > count || count > MAX_STARTS) {
             return EMPTY;
         }
         List<Long> ids = new ArrayList<>();
@@ -133,7 +133,7 @@ public record StartHistory(long generation, int admitted, List<Long> ids) {
 
     private static int checksum(ByteBuffer bytes) {
         CRC32C checksum = new CRC32C();
-        checksum.update(bytes.slice(CHECKSUM_BYTES, PLACE_BYTES - CHECKSUM_BYTES));
+        checksum.update(bytes.slice(CHECKSUM_BYTES, SLOT_BYTES - CHECKSUM_BYTES));
         return (int) checksum.getValue();
     }
 }

@@ -16,21 +16,22 @@ import dev.coracle.wal.WalContents;
 import java.io.IOException;
 import java.util.function.Consumer;
 
-/** The members of a cluster as a log on disk knows them: those of the snapshot, and the changes since. */
+/** Computes a cluster's configuration from a stored snapshot and the changes in the log after it. */
 public final class StoredMembers {
-    private final RawNode rules;
-    private final Consumer<String> notes;
+    private final RawNode node;
+    private final Consumer<String> warnings;
     private final ConfChangeCodec codec;
     private ConfState state;
 
     /**
-     * The members as of a snapshot.
+     * Starts with the configuration of a snapshot.
      *
-     * @param initial the configuration before the first entry, which no entry says
-     * @param codec how changes are written
+     * @param initial the configuration before the first entry, which is not in the log
+     * @param codec the encoding of configuration changes
      */
-    public StoredMembers(SnapshotMetadata snapshot, ConfState initial, ConfChangeCodec codec, Consumer<String> notes) {
-        this.notes = notes;
+    public StoredMembers(
+            SnapshotMetadata snapshot, ConfState initial, ConfChangeCodec codec, Consumer<String> warnings) {
+        this.warnings = warnings;
         this.codec = codec;
         boolean hasSnapshot = snapshot.index() > 0;
         this.state = hasSnapshot ? snapshot.confState() : initial;
@@ -40,8 +41,8 @@ public final class StoredMembers {
         } else if (!initial.equals(ConfState.EMPTY)) {
             storage.applySnapshot(new Snapshot(new SnapshotMetadata(0, 0, initial), Bytes.EMPTY));
         }
-        // A node that is never run: it knows what a change does to a configuration.
-        this.rules = new RawNode(RaftConfig.builder()
+        // This node never runs; it only applies configuration changes.
+        this.node = new RawNode(RaftConfig.builder()
                 .id(1)
                 .storage(storage)
                 .codec(codec)
@@ -50,32 +51,34 @@ public final class StoredMembers {
     }
 
     /**
-     * The members at the end of what is committed.
+     * Returns the configuration at the commit index.
      *
-     * @param initial the configuration before the first entry, which no entry says
-     * @param codec how changes are written
+     * @param initial the configuration before the first entry, which is not in the log
+     * @param codec the encoding of configuration changes
      */
-    public static ConfState at(WalContents contents, ConfState initial, ConfChangeCodec codec, Consumer<String> notes)
+    public static ConfState at(
+            WalContents contents, ConfState initial, ConfChangeCodec codec, Consumer<String> warnings)
             throws StorageException, IOException {
-        StoredMembers members = new StoredMembers(contents.snapshot(), initial, codec, notes);
+        StoredMembers members = new StoredMembers(contents.snapshot(), initial, codec, warnings);
         contents.entries(contents.snapshot().index() + 1, contents.hardState().commit(), members::apply);
         return members.state;
     }
 
-    /** The members now. */
+    /** The configuration after the entries applied so far. */
     public ConfState state() {
         return state;
     }
 
-    /** Applies the next entry, which may be a change. */
+    /** Applies the next entry if it is a configuration change. */
     public void apply(Entry entry) {
         if (entry.type() == EntryType.NORMAL) {
             return;
         }
         try {
-            state = rules.applyConfChange(codec.decode(entry));
+            state = node.applyConfChange(codec.decode(entry));
         } catch (ConfChangeCodec.MalformedException | InvalidConfChangeException e) {
-            notes.accept("the configuration change at index " + entry.index() + " changes nothing: " + e.getMessage());
+            warnings.accept(
+                    "the configuration change at index " + entry.index() + " changes nothing: " + e.getMessage());
         }
     }
 }

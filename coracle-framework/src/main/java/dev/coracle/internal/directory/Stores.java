@@ -13,20 +13,20 @@ import dev.coracle.wal.FileSnapshotStore;
 import dev.coracle.wal.WalLogStore;
 import dev.coracle.wal.WalOptions;
 
-/** What a member keeps its snapshots in, and its log, which is opened when it is certain that it may run. */
-public record Stores(SnapshotStore snapshots, LogOpening log) {
+/** A member's snapshot store and log. The log is opened only once the member is allowed to run. */
+public record Stores(SnapshotStore snapshots, LogOpener log) {
     /** Opens the log. Called once. */
-    public interface LogOpening {
+    public interface LogOpener {
         LogStore open() throws StorageException;
     }
 
     private static final long GROUP = 0;
 
-    /** A log in memory holds so many times what a node keeps of it. */
-    private static final int MEMORY_PARTS = 4;
+    /** The capacity of an in-memory log, as a multiple of the size that the node retains. */
+    private static final int MEMORY_CAPACITY_FACTOR = 4;
 
-    /** What may be under way at once, which comes to what is kept. */
-    private static final long UNDER_WAY_BYTES = 64 << 20;
+    /** The allowance for entries in flight, which is added to the retained size. */
+    private static final long IN_FLIGHT_BYTES = 64 << 20;
 
     private static final long MAX_BYTES = 1L << 50;
 
@@ -34,7 +34,7 @@ public record Stores(SnapshotStore snapshots, LogOpening log) {
             throws StorageException {
         if (settings.inMemory) {
             MemorySnapshotStore snapshots = new MemorySnapshotStore();
-            long bytes = MEMORY_PARTS * (Math.min(settings.snapshotBytes, MAX_BYTES) + UNDER_WAY_BYTES);
+            long bytes = MEMORY_CAPACITY_FACTOR * (Math.min(settings.snapshotBytes, MAX_BYTES) + IN_FLIGHT_BYTES);
             return new Stores(snapshots, () -> new MemoryLogStore(snapshots, bytes));
         }
         FileSnapshotStore snapshots = FileSnapshotStore.open(world.disk(), directory.snapshots(), GROUP);

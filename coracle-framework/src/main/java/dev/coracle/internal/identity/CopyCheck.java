@@ -19,29 +19,31 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Recognises data directories that were copied. Two members that run on copies of one directory, or one that goes on with an
- * older copy, would break what the original has promised: votes, and entries that it acknowledged.
+ * Detects copied data directories. Two members that run on copies of one directory, or one that resumes from an older
+ * copy, would contradict the original's votes and acknowledgements.
  *
- * <p>This member remembers the last start of each other one that it let in. A directory that does not know that start is an
- * older copy, or the original has gone on elsewhere. One that does know it is a copy all the same while the original still
- * answers. Nothing of that is written down, so that a whole cluster can be put back from copies of one moment. What this cannot
- * see: an older copy while all who remember are down, and a copy of the time since the last start. A leader finds the
- * latter's log too short for what was acknowledged. A remembered start that is older than the caller's history proves nothing.
+ * <p>This member remembers the last admitted start of each peer. If a caller's history lacks that start, its directory
+ * is an older copy, or the original has since started elsewhere. If the history has it, the directory is still a copy
+ * as long as the original replies. A remembered start that is older than the whole history proves nothing. None of this
+ * is persisted, so that a whole cluster can be restored from copies taken at one moment.
+ *
+ * <p>Two cases go undetected: an older copy while all members that remember it are down, and a copy taken since the
+ * last start. In the second case, the leader finds the log shorter than was acknowledged.
  */
 public final class CopyCheck {
-    /** How long another process may seem to run with a copy of this directory; connections of dead ones end before. */
-    private static final int PATIENCE_ELECTIONS = 30;
+    /** How many election timeouts a duplicate may appear to run. Connections of dead processes close sooner. */
+    private static final int GRACE_ELECTION_TIMEOUTS = 30;
 
     private static final int MAX_KNOWN = 1_000;
 
     /**
-     * What is remembered of a member.
+     * The remembered starts of a peer.
      *
-     * @param start the start that was let in last
-     * @param before the one that was let in before, 0 if none was
-     * @param address where the member listened
+     * @param start the last admitted start
+     * @param previous the start admitted before it, or 0
+     * @param address the peer's address at the last start
      */
-    private record Known(long start, long before, String address) {}
+    private record Known(long start, long previous, String address) {}
 
     private final Contacts contacts;
     private final DataDirectory directory;
@@ -49,7 +51,7 @@ public final class CopyCheck {
     private final World.Worker worker;
     private final Timing timing;
 
-    /** By the members' ids. Any caller may claim any id, so the one longest known is forgotten. Guarded by this. */
+    /** By member id. Bounded by evicting the oldest entry, since any caller may claim any id. Guarded by this. */
     private final Map<Long, Known> known = new LinkedHashMap<>() {
         private static final long serialVersionUID = 1L;
 
@@ -59,7 +61,7 @@ public final class CopyCheck {
         }
     };
 
-    /** The members that say that another process runs with a copy of this directory. Guarded by this. */
+    /** The members that report another process running on a copy of this directory. Guarded by this. */
     private final Set<Long> objecting = new HashSet<>();
 
     public CopyCheck(
@@ -71,19 +73,19 @@ public final class CopyCheck {
         this.timing = timing;
     }
 
-    /** Decides whether a member may talk to this one, as far as its directory may be a copy. */
+    /** Refuses a peer whose directory appears to be a copy. */
     synchronized Verdict admit(Handshake caller) {
         List<Long> starts = caller.starts();
         if (starts.isEmpty()) {
-            // Released versions do not tell their starts, and neither does a member without a directory.
+            // Older versions and in-memory members send no start history.
             return Verdict.ACCEPTED;
         }
         long newest = starts.get(starts.size() - 1);
         Known last = known.get(caller.node());
         if (last == null) {
             known.put(caller.node(), new Known(newest, 0, caller.address()));
-        } else if (last.before == newest) {
-            // Who was let in before and runs still is the original, and the one that came after it a clone.
+        } else if (last.previous == newest) {
+            // The previously admitted process is still running, so it is the original and its successor a clone.
             known.put(caller.node(), new Known(newest, 0, caller.address()));
         } else if (last.start != newest) {
             if (!StartHistory.mayInclude(starts, last.start)) {
@@ -103,7 +105,7 @@ public final class CopyCheck {
         return Verdict.ACCEPTED;
     }
 
-    /** Another member has let this one in. */
+    /** Handles this member's admission by a peer. */
     public void connected(long peer) {
         synchronized (this) {
             objecting.remove(peer);
@@ -111,7 +113,7 @@ public final class CopyCheck {
         worker.execute(directory::startAdmitted);
     }
 
-    /** Another member does not let this one in, for its directory seems to be a copy. */
+    /** Handles a refusal by a peer that considers this directory a copy. */
     public void refused(long peer, RefusalCode code, String text) {
         if (code == RefusalCode.COPY) {
             stop(peer, text);
@@ -120,40 +122,40 @@ public final class CopyCheck {
         synchronized (this) {
             objecting.add(peer);
         }
-        lookLater(peer, text);
+        scheduleRecheck(peer, text);
     }
 
-    private void lookLater(long peer, String text) {
-        worker.schedule(() -> look(peer, text), PATIENCE_ELECTIONS * timing.electionNanos());
+    private void scheduleRecheck(long peer, String text) {
+        worker.schedule(() -> recheck(peer, text), GRACE_ELECTION_TIMEOUTS * timing.electionNanos());
     }
 
     private synchronized boolean isObjecting(long peer) {
         return objecting.contains(peer);
     }
 
-    /** Stops if a member has objected all the time, and is there to do so. */
-    private void look(long peer, String text) {
+    /** Stops this member if the peer still objects and is reachable. */
+    private void recheck(long peer, String text) {
         String address = contacts.addressOf(peer);
         if (address == null || !isObjecting(peer)) {
             return;
         }
-        var unused = contacts.memberAt(address).thenAccept(answering -> {
-            // It may have let this member in while it was asked.
-            if (isObjecting(peer) && answering == peer) {
+        var unused = contacts.memberAt(address).thenAccept(responder -> {
+            // The peer may have admitted this member during the call.
+            if (isObjecting(peer) && responder == peer) {
                 stop(peer, text);
             } else if (isObjecting(peer)) {
-                lookLater(peer, text);
+                scheduleRecheck(peer, text);
             }
         });
     }
 
     private void stop(long peer, String text) {
-        String why = Ids.nameOf(peer) + " says: " + text + ". So "
+        String reason = Ids.nameOf(peer) + " says: " + text + ". So "
                 + directory.path()
-                + " is a copy, and may lack votes and entries that the others count on. Start the member with the directory"
-                + " that it ran with last. Only if that is lost: keep this copy until the cluster is well, remove the member,"
-                + " and let it join as a new one with another, empty directory";
-        lifecycle.stop(
-                new StopReason(StopReason.Kind.FAILED, why, new StartException(StartException.Kind.IDENTITY, why)));
+                + " is a copy, and may lack votes and entries that the others rely on. Start the member with the"
+                + " directory that it last ran with. Only if that is lost: keep this copy until the cluster is"
+                + " healthy, remove the member, and let it join as a new one with another, empty directory";
+        lifecycle.stop(new StopReason(
+                StopReason.Kind.FAILED, reason, new StartException(StartException.Kind.IDENTITY, reason)));
     }
 }

@@ -24,12 +24,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stops a founder that began a second cluster because its directory was emptied, when the first cluster calls it. The
- * directory remembers that, so a restart does not bring the second cluster back.
+ * Stops a founder that created a second cluster because its directory was emptied, once the first cluster calls it.
+ * This is recorded in the directory, so a restart does not bring the second cluster back.
  *
- * <p>An unrelated cluster may call a reused address, too. So a member stops only if everything fits an emptied founder, and
- * warns otherwise. A new cluster of one member with the name and the address of an older one fits as well: only the operator
- * can tell the two apart, by {@code RaftBuilder.ignoreCluster}.
+ * <p>An unrelated cluster may also call a reused address, so the member stops only if all evidence fits an emptied
+ * founder, and warns otherwise. A new single-member cluster with the name and address of an older one fits as well;
+ * only the operator can resolve that, with {@code RaftBuilder.ignoreCluster}.
  */
 public final class FounderCheck {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
@@ -47,8 +47,8 @@ public final class FounderCheck {
     /** By the other cluster's id. */
     private final Map<Long, String> warnings = Collections.synchronizedMap(new LinkedHashMap<>());
 
-    /** Whether a call waits for the end of the replay. One is enough to stop this member. Confined to the worker. */
-    private boolean callWaits;
+    /** Whether a call is deferred until the log is replayed. One suffices for a stop. Confined to the worker. */
+    private boolean callDeferred;
 
     /** @param alwaysAlone whether the cluster never had another member; valid once the log is {@code replayed} */
     public FounderCheck(
@@ -68,7 +68,7 @@ public final class FounderCheck {
         this.stop = stop;
     }
 
-    /** Refuses to start a founder that another cluster has stopped, unless the settings release it, which is permanent. */
+    /** Refuses to start a founder that another cluster has stopped, unless the settings release it permanently. */
     public static void requireReleased(Settings<?, ?, ?> settings, DataDirectory directory)
             throws StartException, StorageException {
         String other = directory.stoppedBy();
@@ -86,20 +86,20 @@ public final class FounderCheck {
     }
 
     private static String advice(Settings<?, ?, ?> settings, String other) {
-        return "If the data directory was emptied, this is a second cluster, whose writes the first one never sees: set the"
-                + " directory aside, and start with an empty one and " + settings.name("join")
+        return "If the data directory was emptied, this is a second cluster, whose writes the first one never"
+                + " sees: set the directory aside, and start with an empty one and " + settings.name("join")
                 + ". If this cluster is the right one, start once with " + settings.name("ignoreCluster") + " set to \""
                 + other + "\"";
     }
 
-    /** What an operator should know. */
+    /** Warnings for the operator. */
     public List<String> warnings() {
         synchronized (warnings) {
             return List.copyOf(warnings.values());
         }
     }
 
-    /** A node of another cluster expects one of its members at this address. Called on the worker, at each attempt. */
+    /** Handles a call from another cluster that expects its member here. Called on the worker, for each attempt. */
     public void calledBy(Handshake caller) {
         ClusterFile file = directory.member();
         if (!mayMeanThisMember(caller, file)) {
@@ -110,34 +110,35 @@ public final class FounderCheck {
                 + ", for one of its own. ";
         boolean suspected = isFounderHere(file) && mayBeFirstCluster(caller, file);
         if (suspected && !replayed.getAsBoolean()) {
-            judgeLater(caller);
+            defer(caller);
         } else if (suspected && alwaysAlone.getAsBoolean()) {
             stop(text, Long.toHexString(caller.clusterId()));
         } else if (!warnings.containsKey(caller.clusterId()) && warnings.size() < MAX_CLUSTERS) {
             String warning = text
                     + "If this cluster began with an emptied data directory, it is a second cluster, whose"
-                    + " writes the first one never sees: let its members join the first one with empty directories. If it"
-                    + " replaces the other cluster, end " + Ids.nameOf(caller.node()) + " there. If only the address"
+                    + " writes the first one never sees: let its members join the first one with empty directories."
+                    + " If it replaces the other cluster, end " + Ids.nameOf(caller.node())
+                    + " there. If only the address"
                     + " was reused, remove " + Ids.nameOf(caller.receiver()) + " there";
             warnings.put(caller.clusterId(), warning);
             LOG.error("{}", warning);
         }
     }
 
-    /** Keeps a call until the log shows whether anybody has joined: the other cluster may not call again. */
-    private void judgeLater(Handshake caller) {
-        if (!callWaits) {
-            callWaits = true;
+    /** Defers a call until the log shows whether any member has joined: the other cluster may not call again. */
+    private void defer(Handshake caller) {
+        if (!callDeferred) {
+            callDeferred = true;
             worker.schedule(
                     () -> {
-                        callWaits = false;
+                        callDeferred = false;
                         calledBy(caller);
                     },
                     POLL_NANOS);
         }
     }
 
-    /** A founder had another id if it began with a backup, or had joined its companions after an earlier loss. */
+    /** A founder had a different id if it was restored from a backup, or had rejoined after an earlier data loss. */
     private boolean mayMeanThisMember(Handshake caller, ClusterFile file) {
         return caller.receiver() == file.id()
                 || (directory.isFounder()
@@ -145,7 +146,7 @@ public final class FounderCheck {
                                 || settings.namedAddresses().contains(caller.address())));
     }
 
-    /** Tells whether this member began its cluster at its present address. */
+    /** Returns whether this member founded its cluster at its current address. */
     private boolean isFounderHere(ClusterFile file) {
         return directory.isFounder()
                 && file.firstMembers().stream()
@@ -153,7 +154,7 @@ public final class FounderCheck {
                         .anyMatch(first -> first.equals(settings.raftAddress) || first.equals(file.address()));
     }
 
-    /** Released versions send no name, so theirs may be the same. */
+    /** Older versions send no cluster name, so an empty name counts as a match. */
     private boolean mayBeFirstCluster(Handshake caller, ClusterFile file) {
         return caller.clusterId() != settings.ignoreCluster
                 && (caller.clusterName().isEmpty() || caller.clusterName().equals(file.clusterName()))
@@ -161,12 +162,13 @@ public final class FounderCheck {
     }
 
     private void stop(String text, String other) {
-        String why = text + advice(settings, other);
+        String reason = text + advice(settings, other);
         try {
             directory.setStoppedBy(other);
         } catch (StorageException e) {
-            why += ". The directory could not record this, so a restart is not refused: " + e.getMessage();
+            reason += ". The directory could not record this, so a restart is not refused: " + e.getMessage();
         }
-        stop.accept(new StopReason(StopReason.Kind.FAILED, why, new StartException(StartException.Kind.IDENTITY, why)));
+        stop.accept(new StopReason(
+                StopReason.Kind.FAILED, reason, new StartException(StartException.Kind.IDENTITY, reason)));
     }
 }

@@ -24,16 +24,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks the other first members whether this node's id may be used with its data directory. A majority of them must say so
- * before it takes part: any two majorities have a member in common, which remembers the first directory and refuses the
- * second. So a node whose directory was emptied cannot vote a second time in a term.
+ * Asks the other initial members to confirm that this node's id belongs to its data directory. The node participates
+ * only after a majority of them confirm. Any two majorities share a member, which remembers the first directory and
+ * refuses a second one, so a node whose directory was emptied cannot vote twice in a term.
  */
 public final class IdentityCheck {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(2);
-    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
-    private static final long COMPLAINT_NANOS = TimeUnit.SECONDS.toNanos(15);
+    private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(15);
 
     private final Caller caller;
     private final World.Worker worker;
@@ -44,8 +44,8 @@ public final class IdentityCheck {
     private final Set<Long> agreed = new HashSet<>();
     private final CompletableFuture<Done> confirmed = new CompletableFuture<>();
     private final CompletableFuture<Done> firstRound = new CompletableFuture<>();
-    private int unanswered;
-    private long complainedNanos;
+    private int pendingCalls;
+    private long lastLogNanos;
 
     private IdentityCheck(Caller caller, World.Worker worker, Clock clock, ClusterFile file) {
         this.caller = caller;
@@ -56,67 +56,67 @@ public final class IdentityCheck {
                 .filter(member -> member.id() != file.id())
                 .toList();
         needed = others.isEmpty() ? 0 : others.size() / 2 + 1;
-        complainedNanos = clock.nanoTime();
+        lastLogNanos = clock.nanoTime();
     }
 
-    /** Begins to ask. Everything goes on on the worker. */
+    /** Starts the check, which runs on the worker. */
     public static IdentityCheck begin(Caller caller, World.Worker worker, Clock clock, ClusterFile file) {
         IdentityCheck check = new IdentityCheck(caller, worker, clock, file);
         worker.execute(check::round);
         return check;
     }
 
-    /** Done when a majority has agreed; a {@link StartException} if one of them refuses. */
+    /** Completes when a majority has confirmed; fails with a {@link StartException} if a member refuses. */
     public CompletableFuture<Done> confirmed() {
         return confirmed;
     }
 
-    /** Done when each of the others was asked once, or {@link #confirmed} is. */
+    /** Completes when the first call to each member has ended, or with {@link #confirmed}. */
     public CompletableFuture<Done> firstRound() {
         return firstRound;
     }
 
     private void round() {
         if (agreed.size() >= needed) {
-            end(null);
+            finish(null);
             return;
         }
         byte[] request = new Identity(file.clusterId(), file.id(), file.incarnation()).encode();
-        List<Member> open =
+        List<Member> remaining =
                 others.stream().filter(member -> !agreed.contains(member.id())).toList();
-        unanswered = open.size();
-        for (Member member : open) {
+        pendingCalls = remaining.size();
+        for (Member member : remaining) {
             var unused = caller.call(member.address(), CallKind.CONFIRM_IDENTITY, request, CALL_TIMEOUT)
-                    .whenComplete((answer, error) -> worker.execute(() -> take(member, error)));
+                    .whenComplete((reply, error) -> worker.execute(() -> onReply(member, error)));
         }
     }
 
-    private void take(Member member, @Nullable Throwable error) {
-        unanswered--;
+    private void onReply(Member member, @Nullable Throwable error) {
+        pendingCalls--;
         Throwable cause = error instanceof CompletionException && error.getCause() != null ? error.getCause() : error;
         if (cause == null) {
             agreed.add(member.id());
         } else if (cause instanceof CallException call && call.kind() == CallException.Kind.REFUSED) {
-            end(new StartException(StartException.Kind.IDENTITY, String.valueOf(cause.getMessage())));
+            finish(new StartException(StartException.Kind.IDENTITY, String.valueOf(cause.getMessage())));
         }
         if (agreed.size() >= needed) {
-            end(null);
+            finish(null);
         }
-        if (unanswered == 0) {
+        if (pendingCalls == 0) {
             firstRound.complete(Done.DONE);
             if (!confirmed.isDone()) {
-                complain();
-                worker.schedule(this::round, PAUSE_NANOS);
+                logProgress();
+                worker.schedule(this::round, RETRY_NANOS);
             }
         }
     }
 
-    private void complain() {
+    private void logProgress() {
         long now = clock.nanoTime();
-        if (now - complainedNanos >= COMPLAINT_NANOS) {
-            complainedNanos = now;
+        if (now - lastLogNanos >= LOG_INTERVAL_NANOS) {
+            lastLogNanos = now;
             LOG.info(
-                    "{} still waits: {} of the {} other first members must confirm that its id is new, {} have",
+                    "{} is still waiting: {} of the {} other first members must confirm that its id is new, {} have",
                     Ids.nameOf(file.id()),
                     needed,
                     others.size(),
@@ -124,7 +124,7 @@ public final class IdentityCheck {
         }
     }
 
-    private void end(@Nullable StartException refusal) {
+    private void finish(@Nullable StartException refusal) {
         if (refusal == null) {
             confirmed.complete(Done.DONE);
         } else {

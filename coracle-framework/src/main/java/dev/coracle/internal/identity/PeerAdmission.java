@@ -21,7 +21,6 @@ import dev.coracle.transport.grpc.Verdict;
 
 /** Decides which nodes and clients may talk to this member. */
 public final class PeerAdmission implements Admission {
-
     private final long id;
     private final Settings<?, ?, ?> settings;
     private final Replica<?, ?> replica;
@@ -54,7 +53,7 @@ public final class PeerAdmission implements Admission {
 
     @Override
     public Verdict admit(Handshake handshake, Connection connection) {
-        Verdict verdict = identify(handshake.node(), handshake.address(), connection);
+        Verdict verdict = checkCertificate(handshake.node(), handshake.address(), connection);
         if (verdict.isAccepted()) {
             verdict = verdict(handshake.node(), handshake.incarnation());
         }
@@ -68,8 +67,8 @@ public final class PeerAdmission implements Admission {
     }
 
     /**
-     * Notes where a node listens that talks to this one. A node that is behind does not know the leader yet, or not its new
-     * address, and could not answer it.
+     * Records a caller's address. A lagging node may not know the leader or its new address yet, and could not reply
+     * otherwise.
      */
     private void learnAddress(Handshake handshake) {
         String address = handshake.address();
@@ -92,7 +91,7 @@ public final class PeerAdmission implements Admission {
             return Verdict.ACCEPTED;
         }
         Verdict verdict = CertificateRoles.of(connection).mayCall(kind);
-        return verdict.isAccepted() && from != RawNode.NONE ? identify(from, "", connection) : verdict;
+        return verdict.isAccepted() && from != RawNode.NONE ? checkCertificate(from, "", connection) : verdict;
     }
 
     @Override
@@ -100,15 +99,17 @@ public final class PeerAdmission implements Admission {
         if (!settings.certificateRoles) {
             return Verdict.ACCEPTED;
         }
-        return from == RawNode.NONE ? CertificateRoles.of(connection).mayAdminister() : identify(from, "", connection);
+        return from == RawNode.NONE
+                ? CertificateRoles.of(connection).mayAdminister()
+                : checkCertificate(from, "", connection);
     }
 
     /**
-     * Compares a node's certificate with what is known of the node.
+     * Checks a node's certificate against its id and known address.
      *
-     * @param address where it says that it listens, which counts for one that is no member yet
+     * @param address the address that the node claims, used if the membership has none for it
      */
-    private Verdict identify(long other, String address, Connection connection) {
+    private Verdict checkCertificate(long other, String address, Connection connection) {
         if (!settings.certificateRoles) {
             return Verdict.ACCEPTED;
         }
@@ -134,7 +135,7 @@ public final class PeerAdmission implements Admission {
         return directory.member().confirmed().getOrDefault(other, 0L);
     }
 
-    /** Promises, on disk first, to accept a node's id with this directory only. */
+    /** Confirms a node's identity, after durably recording that its id is accepted with this incarnation only. */
     public void confirm(Identity other, CallHandler.Responder responder) {
         ClusterFile file = directory.member();
         MemberTable table = replica.membership().table();
@@ -149,7 +150,7 @@ public final class PeerAdmission implements Admission {
                     + " was removed from the cluster; let it join as a new node, with an empty"
                     + " directory and join instead of members";
         } else if (!first && table.member(other.id()) == null) {
-            refusal = Ids.nameOf(other.id()) + " is none of the members";
+            refusal = Ids.nameOf(other.id()) + " is not in the list of members";
         }
         if (refusal != null) {
             responder.refuse(refusal);

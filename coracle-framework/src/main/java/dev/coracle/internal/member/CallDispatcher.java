@@ -32,9 +32,8 @@ import dev.coracle.transport.grpc.CallHandler.Responder;
 import java.nio.charset.StandardCharsets;
 import java.util.function.Consumer;
 
-/** Routes each call that this member receives to the part that answers it. */
+/** Routes each incoming call to the component that handles it. */
 final class CallDispatcher implements CallHandler {
-
     private final NodeSlot node;
     private final MemberView view;
     private final TaskHandler<?, ?> tasks;
@@ -91,7 +90,7 @@ final class CallDispatcher implements CallHandler {
                     if (directory.member().state() == ClusterFile.State.JOINING) {
                         responder.answer(new Joiner(identity(), replaces, directory.awaitsVote()).encode());
                     } else {
-                        responder.refuse(Ids.nameOf(node.id()) + " does not join");
+                        responder.refuse(Ids.nameOf(node.id()) + " is not joining");
                     }
                 }
                 case CallKind.DIALECT ->
@@ -109,7 +108,7 @@ final class CallDispatcher implements CallHandler {
                                 directory.member().clusterName());
                         responder.answer(new MemberList(node.leader(), view.members(), cluster).encode());
                     } else {
-                        responder.refuse("a cluster of raft-rs's dialect takes no clients of this kind");
+                        responder.refuse("a cluster of raft-rs's dialect does not support this kind of client");
                     }
                 }
                 case CallKind.STATUS ->
@@ -123,12 +122,12 @@ final class CallDispatcher implements CallHandler {
                     long leftNanos = in.int64("leftNanos");
                     ByteReader.require(leftNanos > 0, "leftNanos", leftNanos + " must be greater than 0");
                     snapshots.take(
-                            timing.nanoTime() + Math.min(leftNanos, TaskHandler.MAX_NANOS),
+                            timing.nanoTime() + Math.min(leftNanos, TaskHandler.MAX_TIMEOUT_NANOS),
                             orRefusal(
                                     responder,
                                     snapshot -> responder.answer(new ByteWriter()
                                             .int64(snapshot.index())
-                                            // Tells this answer from an older member's.
+                                            // Distinguishes this reply from an older member's.
                                             .bool(true)
                                             .toByteArray())));
                 }
@@ -145,7 +144,7 @@ final class CallDispatcher implements CallHandler {
 
     private void awaitApplied(long index, long leftNanos, Responder responder) throws MalformedException {
         ByteReader.require(leftNanos > 0, "leftNanos", leftNanos + " must be greater than 0");
-        node.readAt(index, timing.nanoTime() + Math.min(leftNanos, TaskHandler.MAX_NANOS), new Reply<>() {
+        node.readAt(index, timing.nanoTime() + Math.min(leftNanos, TaskHandler.MAX_TIMEOUT_NANOS), new Reply<>() {
             @Override
             public void done(Long applied) {
                 responder.answer(new byte[0]);

@@ -40,12 +40,12 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Makes a node of a directory: goes on with what is there, or begins as the start mode says. */
+/** Prepares the data directory for a start: validates an existing one, or initializes it by the start mode. */
 final class DirectorySetup {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
     private static final Duration DIALECT_TIMEOUT = Duration.ofSeconds(3);
-    private static final long DIALECT_PAUSE_NANOS = 100_000_000;
+    private static final long DIALECT_RETRY_NANOS = 100_000_000;
 
     private final Settings<?, ?, ?> settings;
     private final World world;
@@ -63,7 +63,7 @@ final class DirectorySetup {
         return settings.name(setting);
     }
 
-    /** What the directory is, from now on and on disk. */
+    /** Returns the directory's cluster file, which is first created if the member is new. */
     ClusterFile prepare(long deadlineNanos) throws StartException, StorageException {
         ClusterFile found = directory.file();
         if (found != null && found.state() == ClusterFile.State.LEFT) {
@@ -72,7 +72,7 @@ final class DirectorySetup {
                         StartException.Kind.LEFT,
                         name("dataDirectory") + ": " + directory.path() + " holds " + Ids.nameOf(found.id())
                                 + ", which left the cluster or was removed from it. To take part again, start it with "
-                                + name("join") + ": it becomes a new node then, and what is there is set aside");
+                                + name("join") + ": it becomes a new node then, and the old data is set aside");
             }
             directory.setAside(found.id());
             found = null;
@@ -97,10 +97,10 @@ final class DirectorySetup {
         }
         if (directory.holdsAnyLog()) {
             throw new StorageException("there is a log in " + directory.path() + " and no file " + ClusterFile.NAME
-                    + " that says whose it is. Put that file back if it was moved; otherwise give the node an empty"
+                    + " that identifies its owner. Put that file back if it was moved; otherwise give the node an empty"
                     + " directory");
         }
-        ClusterFile file = begin(deadlineNanos);
+        ClusterFile file = newMember(deadlineNanos);
         directory.setFounder(
                 file.dialect() == Dialect.NATIVE && file.firstMembers().size() == 1);
         directory.become(file);
@@ -108,55 +108,56 @@ final class DirectorySetup {
     }
 
     private void requireNoContradiction(ClusterFile found) throws StartException {
-        String what = null;
+        String conflict = null;
         if (settings.dialect != null && settings.dialect != found.dialect()) {
-            what = name("dialect") + ": " + ClusterFile.dialectText(settings.dialect)
+            conflict = name("dialect") + ": " + ClusterFile.dialectText(settings.dialect)
                     + " is not the dialect of the cluster there, " + ClusterFile.dialectText(found.dialect());
         } else if (!found.clusterName().equals(settings.clusterName)) {
-            what = name("clusterName") + ": \"" + settings.clusterName + "\" is not the name of the cluster there, \""
-                    + found.clusterName() + "\"";
+            conflict = name("clusterName") + ": \"" + settings.clusterName
+                    + "\" is not the name of the cluster there, \"" + found.clusterName() + "\"";
         } else if (settings.id != 0 && settings.id != found.id()) {
-            what = name("id") + ": " + Long.toUnsignedString(settings.id) + " is not the id of the node there, "
+            conflict = name("id") + ": " + Long.toUnsignedString(settings.id) + " is not the id of the node there, "
                     + Long.toUnsignedString(found.id());
         } else if (settings.mode instanceof Settings.Mode.Listed listed
                 && found.firstMembers().size() > 1) {
             Member me = self(listed.members());
             if (me.id() != found.id()) {
-                what = name("members") + ": the list says that this is " + Ids.nameOf(me.id()) + ", there is "
+                conflict = name("members") + ": the list says that this is " + Ids.nameOf(me.id()) + ", there is "
                         + Ids.nameOf(found.id());
             }
         }
-        if (what != null) {
+        if (conflict != null) {
             throw new StartException(
                     StartException.Kind.CONTRADICTION,
-                    what + ". The data directory " + directory.path() + " decides; correct the setting, or give the new"
-                            + " node a directory of its own");
+                    conflict + ". The data directory " + directory.path()
+                            + " decides; correct the setting, or give the new" + " node a directory of its own");
         }
     }
 
     /**
-     * A founder whose directory was emptied has begun a second cluster, if nobody could tell it of the first one. As long as
-     * it is alone, nothing else says which of the two is meant.
+     * Refuses to start a single-member cluster if the configured addresses belong to another cluster. A founder whose
+     * directory was emptied creates a second cluster if it cannot reach the first one. While it is alone, only these
+     * addresses show which cluster is meant.
      */
     private void requireSameCluster(ClusterFile found) throws StartException {
         boolean alone = found.peers().keySet().stream().allMatch(member -> member == found.id());
         if (settings.mode instanceof Settings.Mode.Listed || found.dialect() != Dialect.NATIVE || !alone) {
             return;
         }
-        Map<String, byte[]> answers = ask(settings.namedAddresses(), CallKind.IDENTIFY);
-        answers.values().removeIf(answer -> isOf(settings.ignoreCluster, answer));
-        if (!answers.isEmpty() && answers.values().stream().noneMatch(answer -> isOf(found.clusterId(), answer))) {
+        Map<String, byte[]> replies = callAll(settings.namedAddresses(), CallKind.IDENTIFY);
+        replies.values().removeIf(reply -> belongsTo(settings.ignoreCluster, reply));
+        if (!replies.isEmpty() && replies.values().stream().noneMatch(reply -> belongsTo(found.clusterId(), reply))) {
             throw new StartException(
                     StartException.Kind.CONTRADICTION,
                     name(settings.mode instanceof Settings.Mode.Join ? "join" : "bootstrap") + ": "
-                            + String.join(", ", answers.keySet()) + " belongs to another cluster than "
+                            + String.join(", ", replies.keySet()) + " belongs to another cluster than "
                             + Ids.nameOf(found.id()) + " in " + directory.path() + ", which is alone in its own. To"
-                            + " join that other cluster, start with an empty directory; to go on with this one, do not"
+                            + " join that other cluster, start with an empty directory; to keep this one, do not"
                             + " name the address");
         }
     }
 
-    private static boolean isOf(long clusterId, byte[] identity) {
+    private static boolean belongsTo(long clusterId, byte[] identity) {
         try {
             return Identity.read(new ByteReader(identity)).clusterId() == clusterId;
         } catch (ByteReader.MalformedException e) {
@@ -165,40 +166,40 @@ final class DirectorySetup {
     }
 
     /**
-     * Calls each address once, but this node's own.
+     * Calls each address once, except this node's own.
      *
-     * @return what was said, by the address, where a node listens; a node of raftify says nothing
+     * @return the replies by address; the reply of a raftify node is empty
      */
-    private Map<String, byte[]> ask(List<String> addresses, int kind) throws StartException {
-        Map<String, byte[]> answers = new LinkedHashMap<>();
+    private Map<String, byte[]> callAll(List<String> addresses, int kind) throws StartException {
+        Map<String, byte[]> replies = new LinkedHashMap<>();
         try (Caller caller = world.networks().caller(settings.channelCredentials)) {
             Map<String, CompletableFuture<byte[]>> calls = new LinkedHashMap<>();
             for (String address : addresses) {
-                if (!address.equals(own())) {
+                if (!address.equals(ownAddress())) {
                     calls.put(address, caller.call(address, kind, new byte[0], DIALECT_TIMEOUT));
                 }
             }
             for (Map.Entry<String, CompletableFuture<byte[]>> call : calls.entrySet()) {
                 Waits.duringStart(world.threads(), call.getValue());
                 try {
-                    answers.put(call.getKey(), call.getValue().join());
+                    replies.put(call.getKey(), call.getValue().join());
                 } catch (CompletionException e) {
                     if (isRaftify(e)) {
-                        answers.put(call.getKey(), new byte[0]);
+                        replies.put(call.getKey(), new byte[0]);
                     }
                 }
             }
         } catch (IllegalArgumentException e) {
             throw new StartException(StartException.Kind.UNREACHABLE, String.valueOf(e.getMessage()), e);
         }
-        return answers;
+        return replies;
     }
 
     private static boolean isRaftify(CompletionException error) {
         return error.getCause() instanceof CallException call && call.kind() == CallException.Kind.UNKNOWN_METHOD;
     }
 
-    private ClusterFile begin(long deadlineNanos) throws StartException {
+    private ClusterFile newMember(long deadlineNanos) throws StartException {
         long incarnation = random();
         Dialect dialect = settings.dialect == null ? Dialect.NATIVE : settings.dialect;
         if (settings.mode instanceof Settings.Mode.Listed listed) {
@@ -212,23 +213,23 @@ final class DirectorySetup {
                     addresses(listed.members()));
         }
         if (settings.mode instanceof Settings.Mode.Join join) {
-            requireSomebodyElse(join.addresses());
+            requireOtherAddress(join.addresses());
             return join(join.addresses(), incarnation, deadlineNanos);
         }
-        List<String> companions =
-                List.copyOf(ask(settings.namedAddresses(), CallKind.DIALECT).keySet());
-        if (!companions.isEmpty()) {
-            LOG.info("{} have a cluster, which this member joins instead of beginning another one", companions);
-            return join(companions, incarnation, deadlineNanos);
+        List<String> reachable =
+                List.copyOf(callAll(settings.namedAddresses(), CallKind.DIALECT).keySet());
+        if (!reachable.isEmpty()) {
+            LOG.info("{} already form a cluster; joining it instead of creating a new one", reachable);
+            return join(reachable, incarnation, deadlineNanos);
         }
         long id = settings.id == 0 ? 1 : settings.id;
-        // Its real address, if the system is to pick the port, is written with the log's first entry.
+        // If the system picks the port, the real address is written with the first log entry.
         Member only = Member.voter(id, settings.raftAddress);
         long clusterId = newClusterId(dialect, List.of(only));
         return file(dialect, clusterId, id, incarnation, List.of(only), addresses(List.of(only)));
     }
 
-    /** Several first members must derive the same id. A single one must not derive the id of a cluster that it once began. */
+    /** Several initial members must all derive the same id. A single founder must not repeat an earlier id. */
     private long newClusterId(Dialect dialect, List<Member> first) {
         if (dialect != Dialect.NATIVE) {
             return clusterIdOf(List.of());
@@ -237,36 +238,37 @@ final class DirectorySetup {
     }
 
     private ClusterFile join(List<String> addresses, long incarnation, long deadlineNanos) throws StartException {
-        Dialect spoken = dialectOf(addresses, deadlineNanos);
-        if (settings.dialect != null && settings.dialect != spoken) {
+        Dialect detected = dialectOf(addresses, deadlineNanos);
+        if (settings.dialect != null && settings.dialect != detected) {
             throw new StartException(
                     StartException.Kind.CONTRADICTION,
                     name("dialect") + ": " + ClusterFile.dialectText(settings.dialect) + " is not what " + addresses
-                            + " speak, " + ClusterFile.dialectText(spoken));
+                            + " speak, " + ClusterFile.dialectText(detected));
         }
-        if (spoken == Dialect.RAFT_RS) {
+        if (detected == Dialect.RAFT_RS) {
             try (Caller caller = world.networks().caller(settings.channelCredentials)) {
-                RaftifyTicket ticket = RaftifyTicket.request(world, worker, caller, addresses, own(), deadlineNanos);
+                RaftifyTicket ticket =
+                        RaftifyTicket.request(world, worker, caller, addresses, ownAddress(), deadlineNanos);
                 List<Member> members = ticket.members();
-                return file(spoken, clusterIdOf(List.of()), ticket.id(), incarnation, members, addresses(members));
+                return file(detected, clusterIdOf(List.of()), ticket.id(), incarnation, members, addresses(members));
             }
         }
         Ticket ticket = ticket(addresses, incarnation, deadlineNanos);
-        return file(spoken, ticket.clusterId(), ticket.id(), incarnation, List.of(), ticket.peers());
+        return file(detected, ticket.clusterId(), ticket.id(), incarnation, List.of(), ticket.peers());
     }
 
-    private void requireSomebodyElse(List<String> addresses) throws StartException {
-        String own = own();
-        if (addresses.stream().allMatch(own::equals)) {
+    private void requireOtherAddress(List<String> addresses) throws StartException {
+        String ownAddress = ownAddress();
+        if (addresses.stream().allMatch(ownAddress::equals)) {
             throw new StartException(
                     StartException.Kind.CONTRADICTION,
-                    name("join") + ": " + own
+                    name("join") + ": " + ownAddress
                             + " is this node's own address; it must be that of a member of the cluster");
         }
     }
 
-    /** Where the others find this node. */
-    private String own() {
+    /** The address that other members use for this node. */
+    private String ownAddress() {
         return settings.advertiseAddress == null ? settings.raftAddress : settings.advertiseAddress;
     }
 
@@ -297,19 +299,19 @@ final class DirectorySetup {
         return addresses;
     }
 
-    /** Which of the listed members this node is. */
+    /** Finds this node among the listed members. */
     private Member self(List<Member> members) throws StartException {
-        String own = own();
+        String ownAddress = ownAddress();
         for (Member member : members) {
-            if (settings.id == 0 ? member.address().equals(own) : member.id() == settings.id) {
+            if (settings.id == 0 ? member.address().equals(ownAddress) : member.id() == settings.id) {
                 return member;
             }
         }
         throw new StartException(
                 StartException.Kind.CONTRADICTION,
                 settings.id == 0
-                        ? name("members") + ": none has the address " + own
-                                + " of this node; correct it, or say which one by " + name("id")
+                        ? name("members") + ": none has the address " + ownAddress
+                                + " of this node; correct it, or select one with " + name("id")
                         : name("members") + ": none has the id " + Long.toUnsignedString(settings.id)
                                 + " of this node");
     }
@@ -320,8 +322,8 @@ final class DirectorySetup {
     }
 
     /**
-     * The first eight bytes of a digest over name and members, so that members started with other lists never meet. In
-     * raft-rs's dialect, whose tickets name no cluster, over the name alone.
+     * Derives a cluster id from a digest of the name and the members, so that members started with different lists
+     * never form one cluster. raft-rs's dialect uses only the name, because its tickets have no cluster id.
      */
     private long clusterIdOf(List<Member> members) {
         StringBuilder text = new StringBuilder(settings.clusterName).append('\n');
@@ -343,49 +345,49 @@ final class DirectorySetup {
         }
     }
 
-    /** What the nodes at these addresses speak, by the first of them that says anything. */
+    /** Detects the cluster's dialect from the first address that replies. */
     private Dialect dialectOf(List<String> addresses, long deadlineNanos) throws StartException {
-        String last = "nobody was asked";
+        String lastError = "no request was sent";
         try (Caller caller = world.networks().caller(settings.channelCredentials)) {
             while (world.clock().nanoTime() - deadlineNanos < 0) {
                 AtomicLong untrusted = new AtomicLong();
-                CompletableFuture<Dialect> answer = StaggeredCalls.first(
+                CompletableFuture<Dialect> reply = StaggeredCalls.first(
                         worker,
                         addresses,
                         StaggeredCalls.STEP_NANOS,
                         address -> dialectAt(caller, address)
                                 .whenComplete((dialect, error) ->
                                         untrusted.addAndGet(error != null && Calls.isUntrusted(error) ? 1 : 0)));
-                Waits.duringStart(world.threads(), answer);
+                Waits.duringStart(world.threads(), reply);
                 try {
-                    return answer.join();
+                    return reply.join();
                 } catch (CompletionException e) {
                     if (e.getCause() instanceof IllegalArgumentException invalid) {
                         throw invalid;
                     }
-                    last = Calls.text(e);
+                    lastError = Calls.text(e);
                 }
                 if (untrusted.get() == addresses.size()) {
                     throw new StartException(
                             StartException.Kind.REFUSED,
                             "the members " + addresses + " and this one do not accept each other's certificates: "
-                                    + last);
+                                    + lastError);
                 }
                 CompletableFuture<Void> pause = new CompletableFuture<>();
-                worker.schedule(() -> pause.complete(null), DIALECT_PAUSE_NANOS);
+                worker.schedule(() -> pause.complete(null), DIALECT_RETRY_NANOS);
                 Waits.duringStart(world.threads(), pause);
             }
         } catch (IllegalArgumentException e) {
             throw new StartException(StartException.Kind.UNREACHABLE, name("join") + ": " + e.getMessage(), e);
         }
         throw new StartException(
-                StartException.Kind.UNREACHABLE, "none of the members " + addresses + " answers: " + last);
+                StartException.Kind.UNREACHABLE, "none of the members " + addresses + " answers: " + lastError);
     }
 
     private static CompletableFuture<Dialect> dialectAt(Caller caller, String address) {
         return caller.call(address, CallKind.DIALECT, new byte[0], DIALECT_TIMEOUT)
-                .thenApply(answer ->
-                        new String(answer, StandardCharsets.UTF_8).equals(ClusterFile.dialectText(Dialect.RAFT_RS))
+                .thenApply(reply ->
+                        new String(reply, StandardCharsets.UTF_8).equals(ClusterFile.dialectText(Dialect.RAFT_RS))
                                 ? Dialect.RAFT_RS
                                 : Dialect.NATIVE)
                 .exceptionallyCompose(error -> Calls.is(CallException.Kind.UNKNOWN_METHOD, error)
@@ -394,14 +396,14 @@ final class DirectorySetup {
     }
 
     private Ticket ticket(List<String> addresses, long incarnation, long deadlineNanos) throws StartException {
-        String own = own();
+        String ownAddress = ownAddress();
         try (Caller caller = world.networks().caller(settings.channelCredentials)) {
             CompletableFuture<Ticket> ticket = RelayedRequest.begin(
                     caller,
                     worker,
                     world.clock(),
                     addresses,
-                    new ReserveIdTask(settings.clusterName, own, incarnation),
+                    new ReserveIdTask(settings.clusterName, ownAddress, incarnation),
                     deadlineNanos);
             Waits.duringStart(world.threads(), ticket);
             return ticket.join();

@@ -67,7 +67,7 @@ import java.util.function.Function;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Assembles, starts and stops one member. The parts get their collaborators here, and do not know the engine. */
+/** Assembles, starts and stops one member. Components get their collaborators here and never see the engine. */
 public final class Engine<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
     private final Settings<C, R, S> settings;
     private final World world;
@@ -87,7 +87,7 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
     private final MemberRoute route;
     private final MembershipRecorder recorder;
     private final MembershipProtocol protocol;
-    private final FounderCheck secondCluster;
+    private final FounderCheck founderCheck;
 
     private final PendingRequests requests;
     private final CommandSender<C, R> commands;
@@ -163,11 +163,11 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
         departure = new Departure(file.id(), directory, lifecycle, route, worker, timer, timing);
         recorder = new MembershipRecorder(node, replica, directory, contacts, lifecycle, worker, timing);
         protocol = raftify == null || forwarder == null ? nativeProtocol() : raftifyProtocol(raftify, forwarder);
-        secondCluster = new FounderCheck(
+        founderCheck = new FounderCheck(
                 settings, directory, world.clock(), worker, node::hasReplayed, this::wasAlwaysAlone, lifecycle::stop);
 
         status = new LocalStatus(
-                node, view, directory, counters, List.of(secondCluster::warnings, protocol::warnings), timing);
+                node, view, directory, counters, List.of(founderCheck::warnings, protocol::warnings), timing);
         reports = new ReportCollector(status, network, worker, timer, timing);
         snapshots =
                 new SnapshotTaker(this::context, view::members, route, settings.requestTimeout, timing.electionNanos());
@@ -188,8 +188,8 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
     }
 
     private CommandSender<C, R> newCommands() {
-        // The log index tells the sessions of one cluster apart, so this number only has to differ between clusters.
-        // A new cluster that begins with this directory keeps the incarnation.
+        // The log index distinguishes the sessions of one cluster, so the nonce only has to differ between clusters.
+        // The incarnation is not enough: a new cluster created from this directory keeps it.
         long nonce = file().incarnation() ^ file().clusterId();
         return new CommandSender<>(
                 new CommandSender.Options<>(
@@ -225,7 +225,7 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
     }
 
     private MembershipProtocol raftifyProtocol(RaftifyFormat format, RaftifyForwarder forwarder) {
-        // The join request asks for the vote. The member asks again only if that request ended half-way.
+        // The join request already asks for promotion. The member retries only if that request ended halfway.
         Promotion promotion = newPromotion(timing.requestNanos());
         return new RaftifyMembership(
                 node,
@@ -247,7 +247,7 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
         return new Promotion(node, replica, route, lifecycle, worker, timing, directory, delayNanos);
     }
 
-    /** What tasks work with; null until the node runs. */
+    /** The context for leader tasks; null until the node runs. */
     private @Nullable TaskContext context() {
         RaftNode running = node.get();
         return running == null
@@ -314,7 +314,7 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
                 .start(settings.namedAddresses(), deadlineNanos);
     }
 
-    /** Opens the port. Calls are answered from now on. */
+    /** Opens the port. Calls may arrive even before this returns. */
     private Network bind(ClusterFile file, BackupSender sender, RandomSource backoff) throws StartException {
         CopyCheck copies = new CopyCheck(contacts, directory, lifecycle, worker, timing);
         PeerAdmission admission =
@@ -331,7 +331,7 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
                 settings.snapshotBytesPerSecond,
                 backoff,
                 admission,
-                new PeerObserver(replica, contacts, copies, secondCluster, departure, lifecycle, worker),
+                new PeerObserver(replica, contacts, copies, founderCheck, departure, lifecycle, worker),
                 new CallDispatcher(
                         node,
                         view,
@@ -363,7 +363,7 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
             return settings.advertiseAddress;
         }
         if (settings.mode instanceof Settings.Mode.Listed listed) {
-            // The list that all members share gives the address, whatever this member listens on.
+            // The shared member list determines the address, regardless of the bind address.
             for (Member member : listed.members()) {
                 if (member.id() == file.id()) {
                     return member.address();

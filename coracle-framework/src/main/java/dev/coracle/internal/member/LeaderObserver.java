@@ -14,7 +14,7 @@ import dev.coracle.raft.RoleName;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Passes changes of role and leader from the node's loop to the parts of a member that depend on them. */
+/** Forwards role and leader changes from the node's loop to the components that depend on them. */
 final class LeaderObserver implements RaftObserver {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 

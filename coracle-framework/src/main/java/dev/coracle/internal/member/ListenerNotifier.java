@@ -19,51 +19,51 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells the application's {@link RaftListener}s what has changed since they were told last. So no news pile up while one of
- * them is busy. Has a worker of its own, and does nothing at all without listeners.
+ * Notifies the application's {@link RaftListener}s on a dedicated worker. Only the difference from the last notified
+ * state is reported, so events do not queue up behind a slow listener. Does nothing without listeners.
  */
 final class ListenerNotifier {
     private final Lifecycle lifecycle;
-    private final World.Worker retries;
+    private final World.Worker retryWorker;
     private final Timing timing;
     private final List<RaftListener> listeners;
     private final World.@Nullable Worker worker;
-    private final AtomicBoolean planned = new AtomicBoolean();
+    private final AtomicBoolean scheduled = new AtomicBoolean();
 
     private volatile @Nullable MemberView view;
 
-    /** The term in which this member leads, as the loop said last; 0 if it does not. */
+    /** The term in which this member leads, as last reported by the loop; 0 if it does not lead. */
     private volatile long leadingTerm;
 
-    /** The last term in which this member led and had applied all that its predecessors had acknowledged. */
+    /** The last term in which this member led and had applied everything that earlier leaders acknowledged. */
     private volatile long readyTerm;
 
-    // What the listeners were told last. The worker's.
-    private long toldTerm;
-    private Optional<Member> toldLeader = Optional.empty();
-    private List<Member> toldMembers = List.of();
-    private boolean toldEnd;
+    // The last notified state. Confined to the worker.
+    private long notifiedTerm;
+    private Optional<Member> notifiedLeader = Optional.empty();
+    private List<Member> notifiedMembers = List.of();
+    private boolean notifiedStop;
 
     ListenerNotifier(
             Lifecycle lifecycle,
-            World.Worker retries,
+            World.Worker retryWorker,
             Timing timing,
             List<RaftListener> listeners,
             World.Threads threads,
             String name) {
         this.lifecycle = lifecycle;
-        this.retries = retries;
+        this.retryWorker = retryWorker;
         this.timing = timing;
         this.listeners = List.copyOf(listeners);
         this.worker = listeners.isEmpty() ? null : threads.worker(name);
     }
 
-    /** Sets where the leader and the members are read from. A start may fail before that. */
+    /** Sets the source of the leader and the members. Never called if the start fails early. */
     void watch(MemberView members) {
         view = members;
     }
 
-    /** Another node leads, or none is known to. */
+    /** Handles a change of leader, including a change to no known leader. */
     void leaderChanged(NodeSlot node, long leader, long term) {
         if (worker == null) {
             return;
@@ -75,7 +75,7 @@ final class ListenerNotifier {
         changed();
     }
 
-    /** Asks the node, until it has applied what was acknowledged before the term, or leads in it no more. */
+    /** Retries a linearizable read until earlier terms' entries are applied, or leadership of the term is lost. */
     private void awaitReady(NodeSlot node, long term) {
         RaftNode running = node.get();
         if (running == null || leadingTerm != term) {
@@ -91,57 +91,56 @@ final class ListenerNotifier {
             @Override
             public void failed(Failure failure) {
                 if (!lifecycle.hasStopped()) {
-                    retries.schedule(() -> awaitReady(node, term), timing.tickNanos());
+                    retryWorker.schedule(() -> awaitReady(node, term), timing.tickNanos());
                 }
             }
         });
     }
 
-    /** Has the listeners told soon. Any thread may call. */
+    /** Schedules a notification. Any thread may call. */
     void changed() {
-        World.Worker told = worker;
-        if (told != null && planned.compareAndSet(false, true)) {
-            told.execute(this::tell);
+        if (worker != null && scheduled.compareAndSet(false, true)) {
+            worker.execute(this::notifyListeners);
         }
     }
 
-    private void tell() {
-        planned.set(false);
-        if (toldEnd) {
+    private void notifyListeners() {
+        scheduled.set(false);
+        if (notifiedStop) {
             return;
         }
-        StopReason end = lifecycle.stopped().getNow(null);
+        StopReason stopReason = lifecycle.stopped().getNow(null);
         long term = leadingTerm;
         long gained = !lifecycle.hasStopped() && term == readyTerm ? term : 0;
-        if (toldTerm != gained && toldTerm != 0) {
-            long lost = toldTerm;
-            each(listener -> listener.onLeadershipLost(lost));
+        if (notifiedTerm != gained && notifiedTerm != 0) {
+            long lost = notifiedTerm;
+            fire(listener -> listener.onLeadershipLost(lost));
         }
-        MemberView current = end == null ? view : null;
+        MemberView current = stopReason == null ? view : null;
         Optional<Member> leader = current != null ? current.leaderMember() : Optional.empty();
-        if (!leader.equals(toldLeader)) {
-            toldLeader = leader;
-            each(listener -> listener.onLeaderChanged(leader));
+        if (!leader.equals(notifiedLeader)) {
+            notifiedLeader = leader;
+            fire(listener -> listener.onLeaderChanged(leader));
         }
-        if (toldTerm != gained) {
-            toldTerm = gained;
+        if (notifiedTerm != gained) {
+            notifiedTerm = gained;
             if (gained != 0) {
-                each(listener -> listener.onLeadershipGained(gained));
+                fire(listener -> listener.onLeadershipGained(gained));
             }
         }
-        List<Member> members = current != null ? current.members() : toldMembers;
-        // That another one of them leads is news of its own.
-        List<Member> alike = members.stream()
+        List<Member> members = current != null ? current.members() : notifiedMembers;
+        // A change of leader alone is not a change of members.
+        List<Member> normalized = members.stream()
                 .map(member ->
                         member.role() == Member.Role.LEADER ? Member.voter(member.id(), member.address()) : member)
                 .toList();
-        if (!alike.equals(toldMembers)) {
-            toldMembers = alike;
-            each(listener -> listener.onMembersChanged(members));
+        if (!normalized.equals(notifiedMembers)) {
+            notifiedMembers = normalized;
+            fire(listener -> listener.onMembersChanged(members));
         }
-        if (end != null) {
-            toldEnd = true;
-            each(listener -> listener.onStopped(end));
+        if (stopReason != null) {
+            notifiedStop = true;
+            fire(listener -> listener.onStopped(stopReason));
             close();
         }
     }
@@ -152,10 +151,10 @@ final class ListenerNotifier {
         }
     }
 
-    private void each(Consumer<RaftListener> news) {
+    private void fire(Consumer<RaftListener> event) {
         for (RaftListener listener : listeners) {
             try {
-                ApplicationCode.run(news, listener);
+                ApplicationCode.run(event, listener);
             } catch (ApplicationCode.FailedException e) {
                 e.log("a listener threw; the member continues");
             }

@@ -12,16 +12,17 @@ import dev.coracle.internal.status.ActivityCounters;
 import org.jspecify.annotations.Nullable;
 
 /** A member as the origin of its application's requests. */
-record MemberOrigin(Route route, CallbackDispatcher answers, NodeSlot node, MemberView view, ActivityCounters counters)
+record MemberOrigin(
+        Route route, CallbackDispatcher callbacks, NodeSlot node, MemberView view, ActivityCounters counters)
         implements RequestOrigin {
     @Override
     public <T extends @Nullable Object> Promise<T> newPromise() {
-        return answers.newPromise();
+        return callbacks.newPromise();
     }
 
     @Override
-    public @Nullable Member leader(long told) {
-        return view.leader(told);
+    public @Nullable Member leader(long hint) {
+        return view.leader(hint);
     }
 
     @Override

@@ -22,8 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a member holds from the first moment of its start, before its id is known: the locked directory, workers and
- * listeners. Releases them in order when the member stops, or its start fails.
+ * The resources that a member acquires before its id is known: the locked directory, the workers and the listeners.
+ * They are released in order when the member stops or its start fails.
  */
 final class MemberResources {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
@@ -70,15 +70,15 @@ final class MemberResources {
         return settings.logStore == null ? DataDirectory.open(disk, path) : DataDirectory.openWithOtherLog(disk, path);
     }
 
-    /** Sets what is closed at the stop of the assembled member, in order. That must include both workers. */
+    /** Sets the components to close at shutdown, in order. Closing them must close both workers. */
     void closeAtStop(long memberId, List<AutoCloseable> assembled) {
         id = memberId;
         parts = assembled;
     }
 
     /** Stops the member, and waits until it is down. */
-    void close(String why) {
-        lifecycle.stop(new StopReason(StopReason.Kind.CLOSED, why, null));
+    void close(String reason) {
+        lifecycle.stop(new StopReason(StopReason.Kind.CLOSED, reason, null));
         awaitStopped();
     }
 
@@ -87,52 +87,51 @@ final class MemberResources {
     }
 
     /** Returns at once, unless there is no memory for another thread. */
-    private void beginShutDown(StopReason why) {
+    private void beginShutDown(StopReason reason) {
         try {
-            if (why.kind() == StopReason.Kind.FAILED) {
-                LOG.error("{} stops: {}", Ids.nameOf(id), why.text());
+            if (reason.kind() == StopReason.Kind.FAILED) {
+                LOG.error("{} stops: {}", Ids.nameOf(id), reason.text());
             } else if (id != RawNode.NONE) {
-                LOG.info("{} stops: {}", Ids.nameOf(id), why.text());
+                LOG.info("{} stops: {}", Ids.nameOf(id), reason.text());
             }
             listeners.changed();
-            threads.runToEnd("coracle-stop-" + Long.toUnsignedString(id), () -> shutDown(why));
+            threads.runToEnd("coracle-stop-" + Long.toUnsignedString(id), () -> shutDown(reason));
         } catch (OutOfMemoryError e) {
-            shutDown(why);
+            shutDown(reason);
         }
     }
 
-    private void shutDown(StopReason why) {
+    private void shutDown(StopReason reason) {
         try {
             // No iterator: the member may be stopping because memory has run out.
             for (int i = 0; i < parts.size(); i++) {
-                closeQuietly(parts.get(i), why);
+                closeQuietly(parts.get(i), reason);
             }
         } finally {
-            // Whatever failed before: as long as it is locked, no other node of this process can have it.
+            // Unlock even after a failure, or no other node in this process could use the directory.
             directory.close();
-            closeQuietly(timer, why);
-            reportEnd(why);
+            closeQuietly(timer, reason);
+            reportStopped(reason);
         }
     }
 
-    private void reportEnd(StopReason why) {
-        stoppedForApplication.publish(why);
+    private void reportStopped(StopReason reason) {
+        stoppedForApplication.publish(reason);
         try {
-            lifecycle.stopped().complete(why);
+            lifecycle.stopped().complete(reason);
             listeners.changed();
         } finally {
-            // Last, since callbacks may block. On this thread, since there may be no memory to hand them over.
+            // Last, since callbacks may block. On this thread, since there may be no memory to dispatch them.
             stoppedForApplication.settle();
         }
     }
 
-    private static void closeQuietly(AutoCloseable part, StopReason why) {
-
+    private static void closeQuietly(AutoCloseable part, StopReason reason) {
         try {
             part.close();
         } catch (Exception | OutOfMemoryError e) {
-            // A log that failed says so once more; after anything else it is news.
-            if (why.kind() != StopReason.Kind.FAILED) {
+            // A failed log repeats its error on close, so errors are only logged after a normal stop.
+            if (reason.kind() != StopReason.Kind.FAILED) {
                 LOG.warn("while stopping: {}", e.toString());
             }
         }

@@ -37,14 +37,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes an assembled member into its cluster: the other first members confirm its id where they have to, the node
- * runs, and the cluster adds the member if it joins.
+ * Brings an assembled member into its cluster: has the other initial members confirm its id if necessary, starts the
+ * node, and joins if the member is new.
  */
 final class MemberStart {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
-    /** How often a node that should lead looks whether it can ask for votes, ten times a tick. */
-    private static final int CAMPAIGNS = 1_000;
+    /** How many times the intended first leader tries to campaign, at ten attempts per tick. */
+    private static final int MAX_CAMPAIGN_ATTEMPTS = 1_000;
 
     private final NodeRunner runner;
     private final NodeSlot node;
@@ -60,7 +60,7 @@ final class MemberStart {
     private final World.Threads threads;
     private final DataDirectory directory;
 
-    /** Done when the applier has restored the newest snapshot, if there is one. */
+    /** Completes when the applier has restored the newest snapshot, if there is one. */
     private final CompletableFuture<Done> restored = new CompletableFuture<>();
 
     MemberStart(
@@ -92,7 +92,7 @@ final class MemberStart {
         this.directory = directory;
     }
 
-    /** Returns when the member takes part, or when only others keep it from that. */
+    /** Returns when the member participates, or is only waiting for other members. */
     void start(List<String> namedAddresses, long deadlineNanos) throws StartException, StorageException {
         ClusterFile file = directory.member();
         LOG.info(
@@ -112,7 +112,7 @@ final class MemberStart {
         }
     }
 
-    /** Runs a first member once a majority of the others knows nothing against it; waits for what they say at once. */
+    /** Starts an initial member once a majority of the others confirm its id. Waits for the first round only. */
     private void runConfirmed(ClusterFile file) throws StartException, StorageException {
         IdentityCheck check = IdentityCheck.begin(caller, worker, timing.clock(), file);
         CompletableFuture<Done> running = check.confirmed().thenApply(confirmed -> {
@@ -123,11 +123,11 @@ final class MemberStart {
                 throw new CompletionException(e);
             }
         });
-        // With the worker's end nobody goes on with the round.
+        // A stop closes the worker, after which the round would never finish.
         Waits.duringStart(threads, CompletableFuture.anyOf(running, check.firstRound(), lifecycle.stopped()));
         requireRunning();
         if (check.confirmed().isDone()) {
-            result(running);
+            await(running);
             awaitRestored();
         } else {
             LOG.info("{} waits for the other first members to confirm that its id is new", Ids.nameOf(file.id()));
@@ -140,7 +140,7 @@ final class MemberStart {
         }
     }
 
-    /** Waits until the state is that of the newest snapshot: a member that cannot restore it has not started. */
+    /** Waits until the newest snapshot is restored, so that a failed restore fails the start. */
     private void awaitRestored() throws StartException, StorageException {
         Waits.duringStart(threads, CompletableFuture.anyOf(restored, lifecycle.stopped()));
         requireRunning();
@@ -156,26 +156,26 @@ final class MemberStart {
 
             @Override
             public void failed(Failure failure) {
-                // Without a deadline it fails with the node alone, whose reason follows.
+                // Without a deadline, the read fails only if the node stops, which is reported separately.
             }
         });
     }
 
-    /** Throws what has stopped the node while it started, if anything has. */
+    /** Throws the reason if the node stopped during the start. */
     private void requireRunning() throws StartException, StorageException {
-        StopReason why = lifecycle.stopReason();
-        if (why == null || why.kind() == StopReason.Kind.REMOVED) {
-            // That it was removed while it was down is no failure of the start, however soon the others tell it.
+        StopReason reason = lifecycle.stopReason();
+        if (reason == null || reason.kind() == StopReason.Kind.REMOVED) {
+            // Removal while the member was down does not fail the start, however early it is reported.
             return;
         }
-        if (why.cause() instanceof RestoreException failure) {
-            throw new StartException(StartException.Kind.CONTRADICTION, why.text(), failure.getCause());
+        if (reason.cause() instanceof RestoreException failure) {
+            throw new StartException(StartException.Kind.CONTRADICTION, reason.text(), failure.getCause());
         }
-        if (why.cause() instanceof StorageException storage) {
+        if (reason.cause() instanceof StorageException storage) {
             throw storage;
         }
         throw new StartException(
-                StartException.Kind.REFUSED, "the node stopped while it started: " + why.text(), why.cause());
+                StartException.Kind.REFUSED, "the node stopped while it started: " + reason.text(), reason.cause());
     }
 
     private void run() throws StorageException, StartException {
@@ -184,14 +184,14 @@ final class MemberStart {
         if (!fresh && !directory.holdsLog()) {
             throw new StorageException(
                     "the log in " + directory.log() + " is missing, and with it what " + Ids.nameOf(file.id())
-                            + " voted for and acknowledged. Put it back if it was moved, but no older copy, and use the kind"
-                            + " of log that it had before; or remove the node from its cluster and let it join again with"
-                            + " an empty directory");
+                            + " voted for and acknowledged. Put it back if it was moved, but no older copy, and use"
+                            + " the kind of log that it had before; or remove the node from its cluster and let it"
+                            + " join again with an empty directory");
         }
         runner.run();
         watchRestore();
         if (leadsFirst(file, fresh)) {
-            worker.execute(() -> campaign(CAMPAIGNS));
+            worker.execute(() -> campaign(MAX_CAMPAIGN_ATTEMPTS));
         }
         protocol.start();
     }
@@ -205,10 +205,10 @@ final class MemberStart {
         return alone || (fresh && chosen);
     }
 
-    /** Does not wait for a timeout. The core refuses while it has not applied what it knows of the members. */
-    private void campaign(int more) {
+    /** Campaigns before the election timeout. Retries, since the core refuses until the membership is applied. */
+    private void campaign(int attemptsLeft) {
         RaftNode running = node.get();
-        if (running == null || node.hasStopped() || more == 0) {
+        if (running == null || node.hasStopped() || attemptsLeft == 0) {
             return;
         }
         NodeView view = running.view();
@@ -219,40 +219,41 @@ final class MemberStart {
             if (knowsMembers && view.applied() >= view.commit()) {
                 running.campaign(timing.nanoTime() + tickNanos, Replies.ignored());
             }
-            worker.schedule(() -> campaign(more - 1), Math.max(1, tickNanos / 10));
+            worker.schedule(() -> campaign(attemptsLeft - 1), Math.max(1, tickNanos / 10));
         }
     }
 
-    /** Has the cluster add this member, and waits until its own log says so. */
+    /** Asks the cluster to add this member, and waits until the change is applied locally. */
     private void join(List<String> namedAddresses, long deadlineNanos) throws StartException, StorageException {
-        // Also those that this start names: all others may have moved since it began to join.
+        // Include the configured addresses: all known members may have moved since the join began.
         List<String> addresses = Stream.concat(members.otherAddresses().stream(), namedAddresses.stream())
                 .distinct()
                 .toList();
-        CompletableFuture<Done> taken = protocol.join(directory.member(), addresses, deadlineNanos);
-        CompletableFuture<Done> applied = membershipApplied;
-        // Its own log may say so although the answer got lost.
-        var unusedMember = applied.thenAccept(taken::complete);
+        CompletableFuture<Done> accepted = protocol.join(directory.member(), addresses, deadlineNanos);
+        // The local log may show the change even if the reply was lost.
+        var unusedMember = membershipApplied.thenAccept(accepted::complete);
         var unusedStop = lifecycle
                 .stopped()
-                .thenAccept(why -> taken.completeExceptionally(new StartException(
-                        StartException.Kind.REFUSED, "the node stopped while it joined: " + why.text(), why.cause())));
-        result(taken);
+                .thenAccept(reason -> accepted.completeExceptionally(new StartException(
+                        StartException.Kind.REFUSED,
+                        "the node stopped while it joined: " + reason.text(),
+                        reason.cause())));
+        await(accepted);
         LOG.info("{} has joined", Ids.nameOf(node.id()));
-        awaitUntil(applied, deadlineNanos);
+        awaitUntil(membershipApplied, deadlineNanos);
         awaitUntil(protocol.promoted(), deadlineNanos);
         requireRunning();
     }
 
-    /** Waits for a part of joining that goes on after the start if its time is over. */
-    private void awaitUntil(CompletableFuture<Done> part, long deadlineNanos) throws StartException, StorageException {
-        CompletableFuture<Done> over = part.copy();
-        var unused = lifecycle.stopped().thenAccept(why -> over.complete(Done.DONE));
-        worker.schedule(() -> over.complete(Done.DONE), Math.max(0, deadlineNanos - timing.nanoTime()));
-        result(over);
+    /** Waits for a step of the join until the deadline. After that, the step continues in the background. */
+    private void awaitUntil(CompletableFuture<Done> step, long deadlineNanos) throws StartException, StorageException {
+        CompletableFuture<Done> finished = step.copy();
+        var unused = lifecycle.stopped().thenAccept(reason -> finished.complete(Done.DONE));
+        worker.schedule(() -> finished.complete(Done.DONE), Math.max(0, deadlineNanos - timing.nanoTime()));
+        await(finished);
     }
 
-    private <T> T result(CompletableFuture<T> future) throws StartException, StorageException {
+    private <T> T await(CompletableFuture<T> future) throws StartException, StorageException {
         Waits.duringStart(threads, future);
         try {
             return future.join();

@@ -11,7 +11,7 @@ import dev.coracle.internal.state.Membership;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Passes each applied membership on to the parts of a member that depend on it. Runs on the applier thread. */
+/** Forwards each applied membership to the components that depend on it. Runs on the applier thread. */
 final class MembershipObserver {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
@@ -40,12 +40,12 @@ final class MembershipObserver {
         this.listeners = listeners;
     }
 
-    void onMembership(Membership now) {
+    void onMembership(Membership current) {
         MemberTable before = last.table();
-        boolean changed = !now.configuration().equals(last.configuration());
-        last = now;
+        boolean changed = !current.configuration().equals(last.configuration());
+        last = current;
 
-        now.table().members().forEach((other, known) -> {
+        current.table().members().forEach((other, known) -> {
             MemberTable.Known old = before.member(other);
             if (other != id
                     && !known.address().isEmpty()
@@ -53,18 +53,18 @@ final class MembershipObserver {
                 contacts.learnFromLog(other, known.address());
             }
         });
-        for (long other : now.table().removed()) {
+        for (long other : current.table().removed()) {
             if (other != id && !before.removed().contains(other)) {
                 network.transport().removePeer(other);
             }
         }
         if (changed) {
-            LOG.info("{}: members: {}", Ids.nameOf(id), now.text());
+            LOG.info("{}: members: {}", Ids.nameOf(id), current.text());
         }
-        contacts.membershipChanged(now.configuration());
+        contacts.membershipChanged(current.configuration());
         protocol.membershipChanged();
         listeners.changed();
-        if (now.table().member(id) != null || now.table().removed().contains(id)) {
+        if (current.table().member(id) != null || current.table().removed().contains(id)) {
             recorder.persistSoon(protocol);
         }
     }

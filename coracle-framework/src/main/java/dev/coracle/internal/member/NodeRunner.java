@@ -22,7 +22,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Configures and runs a member's {@link RaftNode}, and closes its threads and its log. */
 final class NodeRunner {
-
     private final Settings<?, ?, ?> settings;
     private final World world;
     private final DataDirectory directory;
@@ -65,7 +64,7 @@ final class NodeRunner {
         this.observer = observer;
     }
 
-    /** Opens the log and lets the node run. Called by one thread, once. */
+    /** Opens the log and starts the node. Called once. */
     synchronized void run() throws StorageException, StartException {
         NodeConfig config = config(directory.member());
         if (lifecycle.hasStopped()) {
@@ -86,7 +85,7 @@ final class NodeRunner {
         usesMachine = true;
         ClusterFile file = directory.member();
         if (file.state() == ClusterFile.State.NEW) {
-            // From here on the node may vote, so that an empty log must never be taken for a new one again.
+            // From now on the node may vote, so an empty log must never again be mistaken for a new one.
             directory.change(known ->
                     known.withState(known.isFirstMember() ? ClusterFile.State.MEMBER : ClusterFile.State.JOINING));
         }
@@ -100,7 +99,7 @@ final class NodeRunner {
         NodeConfig.Builder builder = NodeConfig.builder();
         protocol.configure(builder, file);
         if (settings.dataDirectory == null) {
-            // Snapshots bound a log in memory, and cost no disk.
+            // Snapshots limit the size of an in-memory log and cost no disk writes.
             builder.snapshotGrowthPercent(0);
         }
         if (settings.snapshotEntries > 0) {
@@ -126,7 +125,7 @@ final class NodeRunner {
                 .build();
     }
 
-    /** Ends the node's threads. Waits for a {@link #run} in progress, and a later one is refused. */
+    /** Stops the node's threads. Waits for a {@link #run} in progress; a later one sees the stop and fails. */
     synchronized void closeAgents() throws Exception {
         if (agents != null) {
             agents.close();

@@ -13,13 +13,12 @@ import dev.coracle.transport.grpc.Handshake;
 import dev.coracle.transport.grpc.RefusalCode;
 import dev.coracle.transport.grpc.TransportListener;
 
-/** Passes the transport's connection events and refusals to the parts of a member that depend on them. */
+/** Forwards the transport's connection events and refusals to the components that depend on them. */
 final class PeerObserver implements TransportListener {
-
     private final Replica<?, ?> replica;
     private final Contacts contacts;
     private final CopyCheck copies;
-    private final FounderCheck secondCluster;
+    private final FounderCheck founderCheck;
     private final Departure departure;
     private final Lifecycle lifecycle;
     private final World.Worker worker;
@@ -28,14 +27,14 @@ final class PeerObserver implements TransportListener {
             Replica<?, ?> replica,
             Contacts contacts,
             CopyCheck copies,
-            FounderCheck secondCluster,
+            FounderCheck founderCheck,
             Departure departure,
             Lifecycle lifecycle,
             World.Worker worker) {
         this.replica = replica;
         this.contacts = contacts;
         this.copies = copies;
-        this.secondCluster = secondCluster;
+        this.founderCheck = founderCheck;
         this.departure = departure;
         this.lifecycle = lifecycle;
         this.worker = worker;
@@ -54,7 +53,7 @@ final class PeerObserver implements TransportListener {
 
     @Override
     public void mistaken(Handshake handshake) {
-        worker.execute(() -> secondCluster.calledBy(handshake));
+        worker.execute(() -> founderCheck.calledBy(handshake));
     }
 
     @Override

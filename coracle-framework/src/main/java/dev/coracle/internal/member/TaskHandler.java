@@ -38,8 +38,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Handles the tasks that other members and clients send: performs them if this member leads, or relays them. */
 final class TaskHandler<C, R extends @Nullable Object> {
-    /** How long a request may take. */
-    static final long MAX_NANOS = TimeUnit.HOURS.toNanos(1);
+    /** The upper limit for a timeout that a caller requests. */
+    static final long MAX_TIMEOUT_NANOS = TimeUnit.HOURS.toNanos(1);
 
     private final Settings<C, R, ?> settings;
     private final LogFormat format;
@@ -71,7 +71,7 @@ final class TaskHandler<C, R extends @Nullable Object> {
             case CallKind.PROPOSE -> ProposeTask.read(in, format, settings);
             case CallKind.PROPOSE_WITH_INDEX ->
                 new ProposeWithIndexTask<>(CommandTask.checked(in.rest(), format, settings), settings.results);
-            case CallKind.QUERY -> new QueryTask<>(in.rest(), settings.results, this::answer);
+            case CallKind.QUERY -> new QueryTask<>(in.rest(), settings.results, this::runQuery);
             case CallKind.ANNOUNCE -> AnnounceTask.read(in);
             case CallKind.REMOVE -> RemoveTask.read(in);
             case CallKind.LEAVE_JOINT -> new LeaveJointTask();
@@ -85,17 +85,17 @@ final class TaskHandler<C, R extends @Nullable Object> {
         };
     }
 
-    /** Has the state machine answer a question. The applier's. */
-    private R answer(byte[] query) {
+    /** Runs a query on the state machine. Called on the applier thread. */
+    private R runQuery(byte[] query) {
         if (settings.machine instanceof QueryableStateMachine<C, R> queryable) {
             return queryable.query(settings.commands.decode(query));
         }
-        throw new CommandRefusedException("the state machine answers no questions of clients: let "
+        throw new CommandRefusedException("the state machine does not support client queries: let "
                 + settings.machine.getClass().getName() + " implement QueryableStateMachine");
     }
 
     private <T extends @Nullable Object> void perform(TaskCodec.Head head, LeaderTask<T> task, Responder responder) {
-        long deadlineNanos = route.nanoTime() + Math.min(head.leftNanos(), MAX_NANOS);
+        long deadlineNanos = route.nanoTime() + Math.min(head.leftNanos(), MAX_TIMEOUT_NANOS);
         Reply<T> reply = new SessionReply<>() {
             @Override
             public void done(T result) {
@@ -121,10 +121,10 @@ final class TaskHandler<C, R extends @Nullable Object> {
         if (local == null) {
             reply.failed(node.notRunning());
         } else if (head.relayed() && local.node().view().leader() != node.id()) {
-            var unused = route.relay(task, local, Math.min(head.leftNanos(), MAX_NANOS))
+            var unused = route.relay(task, local, Math.min(head.leftNanos(), MAX_TIMEOUT_NANOS))
                     .thenAccept(responder::answer);
         } else if (local.node().view().leader() != node.id()) {
-            // The caller took this node for the leader; if it knew better it would be asked again.
+            // The caller mistook this node for the leader, and retries once it knows the right one.
             reply.failed(local.notLeader(node.leader()));
         } else {
             task.perform(local, deadlineNanos, reply);

@@ -52,11 +52,14 @@ class StartHistoryTest {
         for (long start = 1; start <= 40; start++) {
             history = history.with(start).withAdmitted();
         }
-        assertThat(history.ids()).hasSize(StartHistory.MOST).startsWith(9L).endsWith(40L);
+        assertThat(history.ids())
+                .hasSize(StartHistory.MAX_STARTS)
+                .startsWith(9L)
+                .endsWith(40L);
         for (long start = 100; start < 1_000; start++) {
             history = history.with(start);
         }
-        assertThat(history.ids()).hasSize(StartHistory.MOST).contains(40L).endsWith(998L, 999L);
+        assertThat(history.ids()).hasSize(StartHistory.MAX_STARTS).contains(40L).endsWith(998L, 999L);
     }
 
     @Test
@@ -103,7 +106,7 @@ class StartHistoryTest {
             long next = history.nextId(random.nextLong());
             history = history.with(next).withAdmitted();
             assertThat(StartHistory.mayInclude(history.ids(), first)).isTrue();
-            for (int j = 0; j < 2 * StartHistory.MOST; j++) {
+            for (int j = 0; j < 2 * StartHistory.MAX_STARTS; j++) {
                 copy = copy.with(copy.nextId(random.nextLong()));
                 assertThat(StartHistory.mayInclude(copy.ids(), next)).isFalse();
             }
