@@ -16,8 +16,8 @@ import java.util.zip.CheckedInputStream;
 import java.util.zip.CheckedOutputStream;
 
 /**
- * What one member has, in one stream: magic, version, a {@link BackupHead} with its length, a snapshot's data, the entries
- * behind it, each with its length, and a CRC-32C of all that.
+ * The backup format: magic, version, a length-prefixed {@link BackupHead}, the snapshot data, the length-prefixed
+ * entries that follow the snapshot, and a CRC-32C of everything before it.
  */
 public final class Backup {
     /** "CoraBack" */
@@ -27,12 +27,12 @@ public final class Backup {
 
     private Backup() {}
 
-    /** Takes entries, one after the other. */
+    /** Receives entries in log order. */
     public interface EntrySink {
         void accept(Entry entry) throws IOException, StorageException;
     }
 
-    /** Hands out all entries that follow the snapshot. */
+    /** Supplies all entries that follow the snapshot. */
     public interface EntrySource {
         void forEach(EntrySink sink) throws IOException, StorageException;
     }
@@ -59,18 +59,18 @@ public final class Backup {
         out.write(bytes);
     }
 
-    /** Reads a backup from its beginning to its end: the head, the data, and the entries. */
+    /** Reads a backup sequentially: header, snapshot data, entries. */
     public static final class Reader {
         private final CheckedInputStream checked;
         private final DataInputStream in;
         private final BackupHead head;
 
-        /** Reads the head. */
+        /** Reads the header. */
         public Reader(InputStream source) throws IOException {
             checked = new CheckedInputStream(source, new CRC32C());
             in = new DataInputStream(checked);
             if (in.readLong() != MAGIC) {
-                throw new IOException("this is no backup of a cluster");
+                throw new IOException("this is not a cluster backup");
             }
             int version = in.readInt();
             if (version != VERSION) {
@@ -87,10 +87,10 @@ public final class Backup {
             return head;
         }
 
-        /** The data, which must be read to their end before the entries are. */
+        /** The snapshot data. Must be read to the end before {@link #readEntries} is called. */
         public InputStream data() {
             return new InputStream() {
-                private long left = head.dataBytes();
+                private long remaining = head.dataBytes();
 
                 @Override
                 public int read() throws IOException {
@@ -100,20 +100,20 @@ public final class Backup {
 
                 @Override
                 public int read(byte[] target, int offset, int length) throws IOException {
-                    if (left == 0 && length > 0) {
+                    if (remaining == 0 && length > 0) {
                         return -1;
                     }
-                    int count = in.read(target, offset, (int) Math.min(length, left));
+                    int count = in.read(target, offset, (int) Math.min(length, remaining));
                     if (count < 0) {
-                        throw new EOFException("the backup is damaged: its data end " + left + " bytes too early");
+                        throw new EOFException("the backup is damaged: its data end " + remaining + " bytes too early");
                     }
-                    left -= count;
+                    remaining -= count;
                     return count;
                 }
             };
         }
 
-        /** Reads the entries, and then the checksum: what came before counts only if this ends well. */
+        /** Reads the entries and verifies the checksum. Nothing read is valid until this returns normally. */
         public void readEntries(EntrySink sink) throws IOException, StorageException {
             long term = head.snapshot().term();
             for (long index = head.snapshot().index() + 1; index <= head.lastIndex(); index++) {
@@ -125,20 +125,20 @@ public final class Backup {
                 }
                 if (entry.index() != index || Long.compareUnsigned(entry.term(), term) < 0) {
                     throw new IOException("the backup is damaged: entry " + entry.index() + " of term "
-                            + Long.toUnsignedString(entry.term()) + " stands in place of " + index);
+                            + Long.toUnsignedString(entry.term()) + " was found instead of entry " + index);
                 }
                 term = entry.term();
                 sink.accept(entry);
             }
             int expected = (int) checked.getChecksum().getValue();
             if (in.readInt() != expected) {
-                throw new IOException("the backup is damaged: its checksum is not that of its content");
+                throw new IOException("the backup is damaged: its checksum does not match its content");
             }
         }
 
         private byte[] readPiece() throws IOException {
             int length = in.readInt();
-            // Memory for what is there, whatever the length promises.
+            // readNBytes allocates as it reads, so a corrupt length cannot cause a huge allocation.
             byte[] bytes = length < 0 ? new byte[0] : in.readNBytes(length);
             if (bytes.length != length) {
                 throw new EOFException("the backup is damaged: a piece of " + Integer.toUnsignedString(length)

@@ -12,16 +12,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What stands before the data in a {@link Backup}: which member wrote it, and what follows.
+ * The header of a {@link Backup}.
  *
- * @param timeMillis when it was written, since 1970
- * @param clusterName the name of the cluster
- * @param id the member that wrote it
- * @param incarnation the identity of that member's directory, by which its cluster knows it
- * @param address where that member listened
- * @param snapshot what the data cover
- * @param dataBytes the length of the data
- * @param lastIndex the last of the entries behind the data
+ * @param timeMillis the creation time, since the Unix epoch
+ * @param id the member that wrote the backup
+ * @param incarnation identifies that member's data directory
+ * @param address that member's address
+ * @param dataBytes the size of the snapshot data
+ * @param lastIndex the index of the last entry in the backup
  */
 public record BackupHead(
         long timeMillis,
@@ -32,7 +30,6 @@ public record BackupHead(
         SnapshotMetadata snapshot,
         long dataBytes,
         long lastIndex) {
-    /** What a member says of itself when it writes a backup. */
     public static BackupHead of(
             long timeMillis, ClusterFile file, SnapshotMetadata snapshot, long dataBytes, long lastIndex) {
         return new BackupHead(
@@ -46,7 +43,7 @@ public record BackupHead(
                 lastIndex);
     }
 
-    /** The directory of the member that wrote this, in another cluster. */
+    /** The cluster file for restoring the backup's member into a new cluster. */
     public ClusterFile toClusterFile(long clusterId) {
         return new ClusterFile(
                 Dialect.NATIVE,
@@ -107,10 +104,10 @@ public record BackupHead(
         return head;
     }
 
-    private static List<Long> ids(String what, ByteReader in) throws MalformedException {
+    private static List<Long> ids(String field, ByteReader in) throws MalformedException {
         List<Long> ids = new ArrayList<>();
-        for (int i = in.count(what, Long.BYTES); i > 0; i--) {
-            ids.add(in.int64(what));
+        for (int i = in.count(field, Long.BYTES); i > 0; i--) {
+            ids.add(in.int64(field));
         }
         return ids;
     }

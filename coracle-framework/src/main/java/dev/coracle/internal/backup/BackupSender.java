@@ -19,23 +19,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends backups to clients: first a {@link BackupHead}, then the data, one piece per request. A client that is silent for a
- * minute is taken to be gone. Reading a large snapshot occupies the disk for seconds, so backups have a worker of their own.
+ * Sends backups to clients: first a {@link BackupHead}, then the data, one piece per request. A session expires after a
+ * minute without a request. Reading a large snapshot takes seconds, so backups have their own worker.
  */
 public final class BackupSender implements AutoCloseable {
-    /** The first request of a client, which has no number yet. */
+    /** The session number in a client's first request, which starts a backup. */
     public static final long BEGIN = 0;
 
     /** The size of every piece but the last, in all versions. */
     public static final int PIECE_BYTES = 1 << 20;
 
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
-    private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final long IDLE_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /** More than one, so that an abandoned backup does not block the next. */
     private static final int MAX_SESSIONS = 4;
 
-    private record Session(SnapshotStore.Source source, InputStream data, long usedNanos) {}
+    private record Session(SnapshotStore.Source source, InputStream data, long lastUsedNanos) {}
 
     private final BackupSource backups;
     private final Clock clock;
@@ -46,7 +46,7 @@ public final class BackupSender implements AutoCloseable {
 
     private volatile boolean closed;
 
-    /** Confined to the worker. Follows the clock, so that numbers are not reused after a restart. */
+    /** Confined to the worker. Derived from the clock, so that numbers are not reused after a restart. */
     private long lastNumber = Long.MIN_VALUE;
 
     /** @param worker the worker of {@code backups} */
@@ -56,13 +56,13 @@ public final class BackupSender implements AutoCloseable {
         this.worker = worker;
     }
 
-    /** Answers a request: the number of a session, or {@link #BEGIN}. */
+    /** Handles a request, which carries a session number or {@link #BEGIN}. */
     public void handle(ByteReader in, Responder responder) throws MalformedException {
         long number = in.int64("session");
         long leftNanos = in.int64("leftNanos");
         in.end("request");
         if (number != BEGIN) {
-            worker.execute(() -> next(number, responder));
+            worker.execute(() -> sendNextPiece(number, responder));
             return;
         }
         backups.open(
@@ -85,20 +85,20 @@ public final class BackupSender implements AutoCloseable {
         if (sessions.size() >= MAX_SESSIONS) {
             release(opened.source());
             responder.refuse(Ids.nameOf(opened.head().id()) + " is sending " + MAX_SESSIONS
-                    + " backups already: ask another member, or later");
+                    + " backups already: ask another member, or retry later");
             return;
         }
         // Odd, and therefore not BEGIN.
         lastNumber = Math.max(lastNumber + 1, clock.nanoTime()) | 1;
-        keep(lastNumber, opened.source(), opened.source().data());
+        keepOpen(lastNumber, opened.source(), opened.source().data());
         responder.answer(
                 new ByteWriter().int64(lastNumber).rest(opened.head().encode()).toByteArray());
     }
 
-    private void next(long number, Responder responder) {
+    private void sendNextPiece(long number, Responder responder) {
         Session session = sessions.remove(number);
         if (session == null) {
-            responder.refuse("this backup was given up after a minute without a request: begin again");
+            responder.refuse("this backup expired after a minute without a request: start it again");
             return;
         }
         try {
@@ -106,7 +106,7 @@ public final class BackupSender implements AutoCloseable {
             if (piece.length < PIECE_BYTES) {
                 release(session.source);
             } else {
-                keep(number, session.source, session.data);
+                keepOpen(number, session.source, session.data);
             }
             responder.answer(piece);
         } catch (IOException e) {
@@ -115,15 +115,15 @@ public final class BackupSender implements AutoCloseable {
         }
     }
 
-    private void keep(long number, SnapshotStore.Source source, InputStream data) {
+    private void keepOpen(long number, SnapshotStore.Source source, InputStream data) {
         sessions.put(number, new Session(source, data, clock.nanoTime()));
-        worker.schedule(this::endUnused, PATIENCE_NANOS);
-        endUnused();
+        worker.schedule(this::closeIdleSessions, IDLE_TIMEOUT_NANOS);
+        closeIdleSessions();
     }
 
-    private void endUnused() {
+    private void closeIdleSessions() {
         sessions.forEach((number, session) -> {
-            if ((closed || clock.nanoTime() - session.usedNanos >= PATIENCE_NANOS)
+            if ((closed || clock.nanoTime() - session.lastUsedNanos >= IDLE_TIMEOUT_NANOS)
                     && sessions.remove(number, session)) {
                 release(session.source);
             }
@@ -134,7 +134,7 @@ public final class BackupSender implements AutoCloseable {
     public void close() {
         closed = true;
         backups.close();
-        endUnused();
+        closeIdleSessions();
     }
 
     private static void release(SnapshotStore.Source source) {

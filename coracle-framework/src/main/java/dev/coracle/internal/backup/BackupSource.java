@@ -16,12 +16,12 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Where every backup of a running member begins: takes a snapshot of everything acknowledged so far, and opens it. */
+/** Starts a backup of a running member: takes a snapshot of everything acknowledged so far, and opens it. */
 public final class BackupSource implements AutoCloseable {
     public static final String NO_BACKUPS = "a cluster of raft-rs's dialect has no backups";
 
-    /** How many snapshots are tried. A newer snapshot can purge one before it is opened. */
-    private static final int TRIES = 5;
+    /** Opening is retried, because a newer snapshot can purge the one that was just taken. */
+    private static final int MAX_TRIES = 5;
 
     /** Opens a snapshot of this member. */
     public interface Opener {
@@ -37,8 +37,8 @@ public final class BackupSource implements AutoCloseable {
     private final Clock clock;
     private final World.Worker worker;
 
-    /** Kept outside the worker, which drops its tasks at its end: each of these has a caller to answer. */
-    private final Queue<Runnable> openings = new ConcurrentLinkedQueue<>();
+    /** Queued outside the worker, which drops its tasks when closed: each of these owes a caller a reply. */
+    private final Queue<Runnable> pendingOpens = new ConcurrentLinkedQueue<>();
 
     private volatile boolean closed;
 
@@ -52,23 +52,23 @@ public final class BackupSource implements AutoCloseable {
     }
 
     /**
-     * Begins a backup. Exactly one of the two receivers is called; a success is reported on the worker.
+     * Starts a backup. Exactly one of the two callbacks is called; success is reported on the worker.
      *
      * @param unreadable called if no snapshot can be opened
      */
     public void open(long deadlineNanos, Reply<Opened> reply, Consumer<StorageException> unreadable) {
         if (file.get().dialect() == Dialect.NATIVE) {
-            open(deadlineNanos, TRIES, reply, unreadable);
+            open(deadlineNanos, MAX_TRIES, reply, unreadable);
         } else {
             reply.failed(Replies.refused(NO_BACKUPS));
         }
     }
 
     private void open(long deadlineNanos, int tries, Reply<Opened> reply, Consumer<StorageException> unreadable) {
-        Consumer<StorageException> again =
+        Consumer<StorageException> retry =
                 tries > 1 ? e -> open(deadlineNanos, tries - 1, reply, unreadable) : unreadable;
         snapshots.takeComplete(deadlineNanos, Replies.onDone(reply, snapshot -> {
-            openings.add(() -> open(snapshot, reply, again));
+            pendingOpens.add(() -> open(snapshot, reply, retry));
             worker.execute(this::drain);
             if (closed) {
                 drain();
@@ -91,8 +91,8 @@ public final class BackupSource implements AutoCloseable {
     }
 
     private void drain() {
-        for (Runnable opening = openings.poll(); opening != null; opening = openings.poll()) {
-            opening.run();
+        for (Runnable task = pendingOpens.poll(); task != null; task = pendingOpens.poll()) {
+            task.run();
         }
     }
 

@@ -22,56 +22,56 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes the snapshots that somebody asks this member for. A linearizable read comes first, so that the member has applied
- * everything that was acknowledged before the request; the node's snapshot then covers all that it has applied.
+ * Takes snapshots on request. A linearizable read comes first, so that the snapshot covers everything that was
+ * acknowledged before the request.
  */
 public final class SnapshotTaker {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
-    private final Supplier<@Nullable TaskContext> running;
+    private final Supplier<@Nullable TaskContext> context;
     private final Supplier<List<Member>> members;
     private final Route route;
-    private final long requestNanos;
+    private final long requestTimeoutNanos;
 
     /** How long a snapshot waits for an election. */
-    private final long patienceNanos;
+    private final long leaderTimeoutNanos;
 
     public SnapshotTaker(
-            Supplier<@Nullable TaskContext> running,
+            Supplier<@Nullable TaskContext> context,
             Supplier<List<Member>> members,
             Route route,
             Duration requestTimeout,
             long electionNanos) {
-        this.running = running;
+        this.context = context;
         this.members = members;
         this.route = route;
-        this.requestNanos = Collections.min(List.of(requestTimeout, PendingRequests.LONGEST))
+        this.requestTimeoutNanos = Collections.min(List.of(requestTimeout, PendingRequests.LONGEST))
                 .toNanos();
-        this.patienceNanos = Math.min(3 * electionNanos, requestNanos / 2);
+        this.leaderTimeoutNanos = Math.min(3 * electionNanos, requestTimeoutNanos / 2);
     }
 
     /** Takes a snapshot of everything that was acknowledged before; fails without a leader. */
     void takeComplete(long deadlineNanos, Reply<SnapshotMetadata> reply) {
-        TaskContext local = running.get();
+        TaskContext local = context.get();
         if (local == null) {
             reply.failed(route.notRunning());
             return;
         }
         RaftNode node = local.node();
         node.read(
-                within(requestNanos, deadlineNanos),
+                cappedDeadline(requestTimeoutNanos, deadlineNanos),
                 Replies.onDone(reply, index -> node.snapshot(deadlineNanos, reply)));
     }
 
-    /** The same, except that a member that reaches no leader settles for what it knows to be committed. */
+    /** Like {@link #takeComplete}, but without a reachable leader it covers the entries known to be committed. */
     public void take(long deadlineNanos, Reply<SnapshotMetadata> reply) {
-        TaskContext local = running.get();
+        TaskContext local = context.get();
         if (local == null) {
             reply.failed(route.notRunning());
             return;
         }
-        long untilNanos = within(patienceNanos, deadlineNanos);
-        local.node().read(untilNanos, new Reply<>() {
+        long readDeadlineNanos = cappedDeadline(leaderTimeoutNanos, deadlineNanos);
+        local.node().read(readDeadlineNanos, new Reply<>() {
             @Override
             public void done(Long index) {
                 local.node().snapshot(deadlineNanos, reply);
@@ -79,8 +79,8 @@ public final class SnapshotTaker {
 
             @Override
             public void failed(Failure failure) {
-                // A read that is refused at once, as under overload, says nothing about the leader.
-                if (failure.kind() == Failure.Kind.STOPPED || route.nanoTime() - untilNanos < 0) {
+                // An early failure, for example from overload, does not mean that there is no leader.
+                if (failure.kind() == Failure.Kind.STOPPED || route.nanoTime() - readDeadlineNanos < 0) {
                     reply.failed(failure);
                 } else {
                     takeUnconfirmed(local, deadlineNanos, reply);
@@ -89,10 +89,10 @@ public final class SnapshotTaker {
         });
     }
 
-    /** A failed read does not tell a missing leader from a lagging member, so the others are asked whether they lead. */
+    /** Asks each member whether it leads, since a read also times out if there is a leader but this member lags. */
     private void takeUnconfirmed(TaskContext local, long deadlineNanos, Reply<SnapshotMetadata> reply) {
         List<CompletableFuture<Boolean>> leading =
-                members.get().stream().map(member -> leads(local, member)).toList();
+                members.get().stream().map(member -> isLeader(local, member)).toList();
         var unused = CompletableFuture.allOf(leading.toArray(CompletableFuture[]::new))
                 .thenRun(() -> {
                     if (leading.stream().anyMatch(CompletableFuture::join)) {
@@ -106,22 +106,25 @@ public final class SnapshotTaker {
                 });
     }
 
-    private CompletableFuture<Boolean> leads(TaskContext local, Member member) {
-        boolean believed = local.node().view().leader() == member.id();
+    private CompletableFuture<Boolean> isLeader(TaskContext local, Member member) {
+        boolean presumedLeader = local.node().view().leader() == member.id();
         if (member.id() == local.node().id()) {
-            return CompletableFuture.completedFuture(believed);
+            return CompletableFuture.completedFuture(presumedLeader);
         }
         return Calls.members(
-                        local.caller(), local.file().clusterId(), member.address(), Duration.ofNanos(patienceNanos / 2))
+                        local.caller(),
+                        local.file().clusterId(),
+                        member.address(),
+                        Duration.ofNanos(leaderTimeoutNanos / 2))
                 .handle((list, error) -> error == null
                         ? list.leader() == member.id()
-                        // Older versions and raftify refuse the question, which shows at least that they run.
-                        : believed
+                        // Older versions and raftify refuse this call, which still shows that they are running.
+                        : presumedLeader
                                 && Calls.leaderFailure(error, member.id()).certainty() == Failure.Certainty.NOT_DONE);
     }
 
-    private long within(long nanos, long deadlineNanos) {
+    private long cappedDeadline(long timeoutNanos, long deadlineNanos) {
         long now = route.nanoTime();
-        return now + Math.min(nanos, deadlineNanos - now);
+        return now + Math.min(timeoutNanos, deadlineNanos - now);
     }
 }

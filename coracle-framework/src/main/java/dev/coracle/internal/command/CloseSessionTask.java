@@ -35,9 +35,9 @@ public record CloseSessionTask(SessionId session) implements VoidTask {
     }
 
     public static CloseSessionTask read(ByteReader in) throws MalformedException {
-        CloseSessionTask read = new CloseSessionTask(new SessionId(in.int64("session"), in.int64("nonce")));
+        CloseSessionTask task = new CloseSessionTask(new SessionId(in.int64("session"), in.int64("nonce")));
         in.end("end of a session");
-        return read;
+        return task;
     }
 
     @Override

@@ -26,20 +26,19 @@ import org.jspecify.annotations.Nullable;
 
 /** Encodes and checks the application's commands and queries, and sends them to the leader. Thread-safe. */
 public final class CommandSender<C, R extends @Nullable Object> {
-
     private static final Failure WINDOW_FULL = new Failure(
             Failure.Kind.OVERLOADED,
             RawNode.NONE,
-            "the session waits for as many as " + Sessions.WINDOW + " commands already, or for one that is as"
-                    + " many numbers behind");
+            "the session's window is full: its oldest pending command is " + Sessions.WINDOW
+                    + " sequence numbers behind");
 
     /**
-     * What requests are made with.
+     * The settings for encoding and validating commands.
      *
-     * @param check refuses commands by a {@link CommandRefusedException}
-     * @param nonces give a number for the name of a session
-     * @param maxEntryBytes the longest command
-     * @param name how texts call a setting
+     * @param check refuses a command by throwing {@link CommandRefusedException}
+     * @param nonces supplies the nonce of a new session's id
+     * @param maxEntryBytes the maximum size of an encoded command
+     * @param name maps a setting to its name in error messages
      */
     public record Options<C, R extends @Nullable Object>(
             Codec<C> commands,
@@ -48,7 +47,6 @@ public final class CommandSender<C, R extends @Nullable Object> {
             LogFormat format,
             Supplier<Long> nonces,
             int maxEntryBytes,
-
             Function<String, String> name) {}
 
     private final Options<C, R> options;
@@ -73,13 +71,13 @@ public final class CommandSender<C, R extends @Nullable Object> {
         return send(command, timeout, data -> new ProposeWithIndexTask<>(data, options.results));
     }
 
-    /** Has a command's task done, unless the command is refused before. */
+    /** Encodes and validates a command, then sends its task to the leader. */
     private <T extends @Nullable Object> CompletableFuture<T> send(
             C command, Duration timeout, Function<byte[], LeaderTask<T>> task) {
         byte[] bytes = options.commands.encode(command);
-        Failure fault = fault(command, bytes);
-        return fault != null
-                ? requests.failed(requests.exception(fault))
+        Failure refusal = refusal(command, bytes);
+        return refusal != null
+                ? requests.failed(requests.exception(refusal))
                 : requests.send(task.apply(options.format.wrap(bytes)), bytes.length, timeout);
     }
 
@@ -88,15 +86,15 @@ public final class CommandSender<C, R extends @Nullable Object> {
         return bytes.length > options.maxEntryBytes
                 ? requests.failed(requests.exception(tooLarge(bytes)))
                 : requests.send(
-                        new QueryTask<>(bytes, options.results, unanswered -> {
+                        new QueryTask<>(bytes, options.results, ignored -> {
                             throw Check.unreachable("a client does not lead");
                         }),
                         bytes.length,
                         timeout);
     }
 
-    /** Why a command does not enter the log; null if it may. */
-    private @Nullable Failure fault(C command, byte[] bytes) {
+    /** The reason why a command must not enter the log, or null if it is valid. */
+    private @Nullable Failure refusal(C command, byte[] bytes) {
         if (bytes.length > options.maxEntryBytes) {
             return tooLarge(bytes);
         }
@@ -121,9 +119,10 @@ public final class CommandSender<C, R extends @Nullable Object> {
     /** @param handle makes the application's view of the new session */
     public <T> CompletableFuture<T> openSession(Function<SessionWindow, T> handle) {
         Promise<T> promise = requests.newPromise();
-        PendingRequests.Request<T> answer = requests.newCommand(promise, 0);
-        if (answer.isAdmitted()) {
-            Reply<SessionId> opened = Replies.onDone(answer, id -> answer.done(handle.apply(SessionWindow.opened(id))));
+        PendingRequests.Request<T> pending = requests.newCommand(promise, 0);
+        if (pending.tryAdmit()) {
+            Reply<SessionId> opened =
+                    Replies.onDone(pending, id -> pending.done(handle.apply(SessionWindow.opened(id))));
             new Attempt<>(
                             requests.route(),
                             new OpenSessionTask(options.nonces.get()),
@@ -141,40 +140,41 @@ public final class CommandSender<C, R extends @Nullable Object> {
     /**
      * Replicates a command of a session.
      *
-     * @param window takes the command's numbers once it is certain that it will be tried; may find no room
+     * @param window assigns the sequence number, but only after the command has been validated and admitted
      */
     public CompletableFuture<R> propose(C command, Duration timeout, SessionWindow window) {
         byte[] bytes = options.commands.encode(command);
-        Failure fault = fault(command, bytes);
-        if (fault != null) {
-            return requests.failed(requests.exception(fault, window.mayBeUsed(window.next())));
+        Failure refusal = refusal(command, bytes);
+        if (refusal != null) {
+            return requests.failed(requests.exception(refusal, window.mayBeUsed(window.next())));
         }
         long deadlineNanos = requests.deadline(timeout);
         Promise<R> promise = requests.newPromise();
-        PendingRequests.Request<R> answer = requests.newCommand(promise, bytes.length);
-        Failure overload = answer.admit();
-        Envelope.InSession numbered = overload == null ? window.take(bytes) : null;
+        PendingRequests.Request<R> pending = requests.newCommand(promise, bytes.length);
+        Failure overload = pending.admit();
+        Envelope.InSession numbered = overload == null ? window.acquire(bytes) : null;
         if (numbered == null) {
-            answer.fail(requests.exception(overload == null ? WINDOW_FULL : overload, window.mayBeUsed(window.next())));
+            pending.fail(
+                    requests.exception(overload == null ? WINDOW_FULL : overload, window.mayBeUsed(window.next())));
             return promise;
         }
         Reply<R> reply = new SessionReply<>() {
             @Override
             public void done(R result) {
-                window.leave(numbered.sequence(), true);
-                answer.done(result);
+                window.release(numbered.sequence(), true);
+                pending.done(result);
             }
 
             @Override
             public void refusedByLog(Failure refusal) {
-                window.leave(numbered.sequence(), false);
-                answer.failed(refusal);
+                window.release(numbered.sequence(), false);
+                pending.failed(refusal);
             }
 
             @Override
             public void failed(Failure failure) {
-                window.leave(numbered.sequence(), false);
-                answer.fail(requests.exception(failure, window.mayBeUsed(numbered.sequence())));
+                window.release(numbered.sequence(), false);
+                pending.fail(requests.exception(failure, window.mayBeUsed(numbered.sequence())));
             }
         };
         new Attempt<>(

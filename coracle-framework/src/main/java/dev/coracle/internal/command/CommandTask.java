@@ -11,7 +11,7 @@ import dev.coracle.internal.state.Envelope;
 import dev.coracle.internal.state.LogFormat;
 import org.jspecify.annotations.Nullable;
 
-/** One that replicates a command of the application, and has the state machine's result. */
+/** A task that replicates an application command and returns the state machine's result. */
 public abstract class CommandTask<R extends @Nullable Object> implements LeaderTask<R> {
     /** The command in its envelope. */
     public final byte[] data;
@@ -38,11 +38,11 @@ public abstract class CommandTask<R extends @Nullable Object> implements LeaderT
         return results.decode(in.rest());
     }
 
-    /** The data of an entry that came over the network, if every member will be able to apply it. */
+    /** Checks that every member will be able to apply entry data from the network, and returns the data. */
     public static <C> byte[] checked(byte[] data, LogFormat format, Settings<C, ?, ?> settings)
             throws MalformedException {
         if (!(format.decode(data) instanceof Envelope.Command command)) {
-            throw new MalformedException("command", "it must be one of the application");
+            throw new MalformedException("command", "must be an application command");
         }
         ApplicationCode.check(command.payload(), settings.commands, settings.commandCheck);
         return data;

@@ -15,13 +15,13 @@ import java.util.Objects;
 /**
  * Opens a client's session.
  *
- * @param nonce goes into its name
+ * @param nonce becomes part of the session id
  */
 public record OpenSessionTask(long nonce) implements LeaderTask<SessionId> {
-    /** Why no session is opened during an upgrade. */
+    /** The reason for refusing sessions during an upgrade. */
     private static final String NO_SESSIONS_YET =
-            "the leader was told that there may be members of versions before client sessions (olderMembers), which stop at"
-                    + " the first session: open it when they are gone, and the leader was started without that option";
+            "the leader is configured for members of versions before client sessions (olderMembers), which would stop"
+                    + " at the first session: upgrade or remove them, then restart the leader without that option";
 
     @Override
     public int kind() {
@@ -30,7 +30,7 @@ public record OpenSessionTask(long nonce) implements LeaderTask<SessionId> {
 
     @Override
     public boolean isIdempotent() {
-        return true; // One that nobody uses expires before those that are used.
+        return true; // A duplicate session is never used, so it expires before the active ones.
     }
 
     @Override
@@ -44,9 +44,9 @@ public record OpenSessionTask(long nonce) implements LeaderTask<SessionId> {
     }
 
     public static OpenSessionTask read(ByteReader in) throws MalformedException {
-        OpenSessionTask read = new OpenSessionTask(in.int64("nonce"));
+        OpenSessionTask task = new OpenSessionTask(in.int64("nonce"));
         in.end("request for a session");
-        return read;
+        return task;
     }
 
     @Override

@@ -28,14 +28,14 @@ public final class ProposeTask<R extends @Nullable Object> extends CommandTask<R
         return false;
     }
 
-    /** Reads a command that came over the network, and makes sure that every member will be able to. */
+    /** Decodes a command from the network, and checks that every member will be able to decode it. */
     public static <C, R extends @Nullable Object> ProposeTask<R> read(
             ByteReader in, LogFormat format, Settings<C, R, ?> settings) throws MalformedException {
         return new ProposeTask<>(checked(in.rest(), format, settings), settings.results);
     }
 
     @Override
-    @SuppressWarnings("unchecked") // What the state machine returned for a command of its own.
+    @SuppressWarnings("unchecked") // The state machine returns an R for every command.
     public void perform(TaskContext local, long deadlineNanos, Reply<R> reply) {
         if (refusesEmpty(reply)) {
             return;
@@ -43,7 +43,7 @@ public final class ProposeTask<R extends @Nullable Object> extends CommandTask<R
         local.propose(data, deadlineNanos, (Reply<@Nullable Object>) (Reply<?>) reply);
     }
 
-    /** In a cluster without envelopes: an entry without data is one that no state machine sees. */
+    /** Refuses empty data, which would never reach the state machine. Occurs only in a dialect without envelopes. */
     public boolean refusesEmpty(Reply<?> reply) {
         if (data.length == 0) {
             reply.failed(Replies.refused("command: 0 bytes, must have at least 1 in a cluster of raft-rs's dialect"));

@@ -14,7 +14,7 @@ import dev.coracle.node.Reply;
 import dev.coracle.raft.Check;
 import org.jspecify.annotations.Nullable;
 
-/** Replicates a command, and tells the index of its entry, too. */
+/** Replicates a command and also returns its log index. */
 public record ProposeWithIndexTask<R extends @Nullable Object>(byte[] data, Codec<R> results)
         implements LeaderTask<Applied<R>> {
     @Override
@@ -33,7 +33,7 @@ public record ProposeWithIndexTask<R extends @Nullable Object>(byte[] data, Code
     }
 
     @Override
-    @SuppressWarnings({"unchecked", "NullAway"}) // What the state machine returned for a command of its own.
+    @SuppressWarnings({"unchecked", "NullAway"}) // The state machine returns an R for every command.
     public void perform(TaskContext local, long deadlineNanos, Reply<Applied<R>> reply) {
         local.propose(data, deadlineNanos, new Reply<@Nullable Object>() {
             @Override

@@ -18,10 +18,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Has the leader's state machine answer a question.
+ * Runs a query on the leader's state machine.
  *
- * @param query the question's bytes, which no entry holds
- * @param machine answers it, if this node leads
+ * @param query the encoded query, which is not written to the log
+ * @param machine evaluates the query on the leader
  */
 public record QueryTask<R extends @Nullable Object>(byte[] query, Codec<R> results, Function<byte[], R> machine)
         implements LeaderTask<R> {
@@ -53,9 +53,9 @@ public record QueryTask<R extends @Nullable Object>(byte[] query, Codec<R> resul
     @Override
     public void perform(TaskContext local, long deadlineNanos, Reply<R> reply) {
         local.node().read(deadlineNanos, Replies.onDone(reply, index -> {
-            R answer;
+            R result;
             try {
-                answer = ApplicationCode.call(machine, query);
+                result = ApplicationCode.call(machine, query);
             } catch (ApplicationCode.FailedException e) {
                 reply.failed(new Failure(
                         Failure.Kind.COMMAND_REFUSED,
@@ -65,7 +65,7 @@ public record QueryTask<R extends @Nullable Object>(byte[] query, Codec<R> resul
                                 : "the query threw: " + e.getMessage()));
                 return;
             }
-            reply.done(answer);
+            reply.done(result);
         }));
     }
 

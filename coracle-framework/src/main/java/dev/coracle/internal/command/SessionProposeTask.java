@@ -32,7 +32,7 @@ public final class SessionProposeTask<R extends @Nullable Object> extends Comman
 
     @Override
     public boolean isIdempotent() {
-        return true; // This is what sessions are for.
+        return true; // The session deduplicates retries.
     }
 
     @Override
@@ -40,12 +40,12 @@ public final class SessionProposeTask<R extends @Nullable Object> extends Comman
         return true;
     }
 
-    /** Reads a command that came over the network, and makes sure that every member will be able to. */
+    /** Decodes a command from the network, and checks that every member will be able to decode it. */
     public static <C, R extends @Nullable Object> SessionProposeTask<R> read(ByteReader in, Settings<C, R, ?> settings)
             throws MalformedException {
         byte[] data = in.rest();
         if (!(Envelope.decode(data) instanceof Envelope.InSession command)) {
-            throw new MalformedException("command", "it must be one of a session");
+            throw new MalformedException("command", "must be a session command");
         }
         ApplicationCode.check(command.payload(), settings.commands, settings.commandCheck);
         return new SessionProposeTask<>(data, settings.results);
@@ -56,25 +56,25 @@ public final class SessionProposeTask<R extends @Nullable Object> extends Comman
         if (local.refusesSessions(reply)) {
             return;
         }
-        local.propose(data, deadlineNanos, Replies.onDone(reply, outcome -> told(outcome, reply)));
+        local.propose(data, deadlineNanos, Replies.onDone(reply, outcome -> complete(outcome, reply)));
     }
 
-    @SuppressWarnings({"unchecked", "NullAway"}) // What the state machine returned for a command of its own.
-    private void told(@Nullable Object outcome, Reply<R> reply) {
+    @SuppressWarnings({"unchecked", "NullAway"}) // The state machine returns an R for every command.
+    private void complete(@Nullable Object outcome, Reply<R> reply) {
         if (outcome instanceof Sessions.Outcome.Applied applied) {
             reply.done((R) applied.result());
         } else if (outcome instanceof Sessions.Outcome.Refused refused) {
             Failure failure = new Failure(refused.kind(), RawNode.NONE, refused.text());
-            // An expired session has no record of the number.
+            // An expired session has no record of the sequence number.
             if (failure.certainty() == Failure.Certainty.NOT_DONE && failure.kind() != Failure.Kind.SESSION_EXPIRED) {
                 SessionReply.refuse(reply, failure);
             } else {
                 reply.failed(failure);
             }
         } else if (outcome instanceof Sessions.Outcome.Remembered remembered) {
-            decode(remembered.result(), reply instanceof Attempt<R> own ? own.watched() : reply);
+            decode(remembered.result(), reply instanceof Attempt<R> attempt ? attempt.watched() : reply);
         } else {
-            throw Check.unreachable("an outcome of a command in a session that nobody knows");
+            throw Check.unreachable("unexpected outcome of a session command");
         }
     }
 
@@ -85,7 +85,7 @@ public final class SessionProposeTask<R extends @Nullable Object> extends Comman
             reply.failed(new Failure(
                     Failure.Kind.RESULT_GONE,
                     RawNode.NONE,
-                    "the command was applied, once, and its result cannot be decoded: " + e.getMessage()));
+                    "the command was applied once, but its result cannot be decoded: " + e.getMessage()));
         }
     }
 }

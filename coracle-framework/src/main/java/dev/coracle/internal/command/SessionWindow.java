@@ -10,14 +10,14 @@ import org.jspecify.annotations.Nullable;
 public final class SessionWindow {
     private final SessionId id;
 
-    /** The numbers whose replies are pending. */
+    /** The sequence numbers that await a reply. */
     private final TreeSet<Long> pending = new TreeSet<>();
 
     private long nextSequence;
 
     /**
-     * No earlier user of the session has had this number or a higher one applied. The cluster answers only for numbers in the
-     * session's window, so the first result shows where that window ends at the latest.
+     * No command with this sequence number or a higher one was applied before the session was resumed. The cluster
+     * returns results only for numbers within the session's window, so the first result bounds the end of that window.
      */
     private long firstUnused;
 
@@ -31,7 +31,7 @@ public final class SessionWindow {
         return new SessionWindow(id, 1, 1);
     }
 
-    /** Continues a session whose earlier user may have proposed commands under the numbers that follow. */
+    /** Resumes a session. Its previous user may already have used {@code nextSequence} and higher numbers. */
     public static SessionWindow resumed(SessionId id, long nextSequence) {
         if (nextSequence <= 0) {
             throw new IllegalArgumentException("nextSequence: " + nextSequence + " must be greater than 0");
@@ -43,8 +43,8 @@ public final class SessionWindow {
         return id;
     }
 
-    /** Numbers a command; null if the window is full. */
-    synchronized Envelope.@Nullable InSession take(byte[] command) {
+    /** Assigns the next sequence number to a command; null if the window is full. */
+    synchronized Envelope.@Nullable InSession acquire(byte[] command) {
         long lowest = pending.isEmpty() ? nextSequence : pending.first();
         if (nextSequence - lowest >= Sessions.WINDOW) {
             return null;
@@ -53,20 +53,20 @@ public final class SessionWindow {
         return new Envelope.InSession(id, nextSequence++, lowest, command);
     }
 
-    /** Frees the number of a command that has ended. */
-    synchronized void leave(long sequence, boolean applied) {
+    /** Removes a completed command from the window. */
+    synchronized void release(long sequence, boolean applied) {
         pending.remove(sequence);
         if (applied) {
             firstUnused = Math.min(firstUnused, sequence + Sessions.WINDOW);
         }
     }
 
-    /** The number that the next command gets. */
+    /** The sequence number of the next command. */
     public synchronized long next() {
         return nextSequence;
     }
 
-    /** Tells whether an earlier user of the session may have proposed under a number. */
+    /** Whether a previous user of the session may have used this sequence number. */
     synchronized boolean mayBeUsed(long sequence) {
         return sequence < firstUnused;
     }

@@ -23,38 +23,38 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the other members are called, and since when one of them does not answer.
+ * Tracks the addresses of the other members, and how long each has been unreachable.
  *
- * <p>The log says where a member listens. The member itself may have told something newer, in a handshake or when it was
- * called: the log learns that only from a leader, and a snapshot that is restored meanwhile says where the member once was.
- * Where both differ, the address at which the right id answers wins.
+ * <p>The log records each address, but a member may report a newer one in a handshake or a reply. The log can be stale,
+ * because only a leader updates it and a restored snapshot holds old addresses. If the two differ, the address at which
+ * the expected member replies wins.
  */
 public final class Contacts {
     public static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-    /** After how long a silent learner that had joined to vote is taken for one that gave up. */
-    private static final long GIVEN_UP_NANOS = TimeUnit.MINUTES.toNanos(1);
+    /** A joiner that awaits promotion and is unreachable for this long is assumed to have given up. */
+    private static final long JOINER_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final NodeSlot node;
     private final Replica<?, ?> replica;
     private final DataDirectory directory;
 
-    /** The addresses that are known without the log, by id. */
+    /** Fallback addresses from outside the log, by id. */
     private final LongFunction<@Nullable String> hints;
 
     private final Endpoint network;
     private final World.Worker worker;
     private final Timing timing;
 
-    /** What members said of themselves, by id, where the log says something else. Guarded by this. */
-    private final Map<Long, String> told = new HashMap<>();
+    /** Addresses that members reported themselves and that differ from the log, by id. Guarded by this. */
+    private final Map<Long, String> reportedAddresses = new HashMap<>();
 
-    /** Members whose two addresses are being compared. Guarded by this. */
-    private final Set<Long> compared = new HashSet<>();
+    /** Members whose two addresses are being probed. Guarded by this. */
+    private final Set<Long> probing = new HashSet<>();
 
     private final Map<Long, Long> silentSinceNanos = new ConcurrentHashMap<>();
 
-    /** Learners that asked this node, when it led, for a vote. */
+    /** Learners that asked to become voters while this node was the leader. */
     private final Set<Long> awaitingVote = ConcurrentHashMap.newKeySet();
 
     public Contacts(
@@ -74,86 +74,87 @@ public final class Contacts {
         this.timing = timing;
     }
 
-    /** Where a member listens; null if that is not known. */
+    /** A member's address, or null if unknown. */
     public @Nullable String addressOf(long id) {
-        String own;
+        String reported;
         synchronized (this) {
-            own = told.get(id);
+            reported = reportedAddresses.get(id);
         }
-        String logged = own == null ? logged(id) : own;
+        String logged = reported == null ? logged(id) : reported;
         return logged.isEmpty() ? hints.apply(id) : logged;
     }
 
-    /** What the log says; empty if it does not say it. */
+    /** A member's address according to the log, or empty if there is none. */
     private String logged(long id) {
         MemberTable.Known known = replica.membership().table().member(id);
         return known == null ? "" : known.address();
     }
 
-    /** Takes the log's word for where a member listens, unless the member said something else that proves to be true. */
+    /** Adopts an address from the log. If the member has reported a different one, probes both instead. */
     public void learnFromLog(long id, String address) {
         synchronized (this) {
-            String own = told.get(id);
-            if (own != null && !own.equals(address)) {
-                if (compared.add(id)) {
-                    worker.execute(() -> compare(id));
+            String reported = reportedAddresses.get(id);
+            if (reported != null && !reported.equals(address)) {
+                if (probing.add(id)) {
+                    worker.execute(() -> probe(id));
                 }
                 return;
             }
-            told.remove(id);
+            reportedAddresses.remove(id);
         }
         network.setPeer(id, address);
     }
 
-    /** Takes a member's own word for where it listens. */
+    /** Adopts an address that the member reported itself. */
     public void learnFromMember(long id, String address) {
         synchronized (this) {
-            boolean news =
-                    address.equals(logged(id)) ? told.remove(id) != null : !address.equals(told.put(id, address));
-            if (!news) {
+            boolean changed = address.equals(logged(id))
+                    ? reportedAddresses.remove(id) != null
+                    : !address.equals(reportedAddresses.put(id, address));
+            if (!changed) {
                 return;
             }
         }
         network.setPeer(id, address);
     }
 
-    /** Calls a member where the log says that it is, and where it said itself, until it answers at one of them. */
-    private void compare(long id) {
+    /** Calls both the logged and the reported address, and retries until the member replies at one of them. */
+    private void probe(long id) {
         String logged = logged(id);
-        String own;
+        String reported;
         synchronized (this) {
-            own = told.get(id);
-            if (own == null || own.equals(logged) || logged.isEmpty() || node.hasStopped()) {
-                compared.remove(id);
+            reported = reportedAddresses.get(id);
+            if (reported == null || reported.equals(logged) || logged.isEmpty() || node.hasStopped()) {
+                probing.remove(id);
                 return;
             }
         }
-        var unused = memberAt(logged).thenCombine(memberAt(own), (atLogged, atOwn) -> {
-            if (atLogged != id && atOwn != id) {
-                worker.schedule(() -> compare(id), timing.electionNanos());
+        var unused = memberAt(logged).thenCombine(memberAt(reported), (atLogged, atReported) -> {
+            if (atLogged != id && atReported != id) {
+                worker.schedule(() -> probe(id), timing.electionNanos());
                 return null;
             }
             synchronized (this) {
-                compared.remove(id);
+                probing.remove(id);
                 if (atLogged == id) {
-                    told.remove(id, own);
+                    reportedAddresses.remove(id, reported);
                 }
             }
-            network.setPeer(id, atLogged == id ? logged : own);
+            network.setPeer(id, atLogged == id ? logged : reported);
             return null;
         });
     }
 
-    /** Asks which member of this cluster, with the directory that it had, listens at an address; 0 if none answers there. */
+    /** Returns the id of the member at an address; 0 without a reply, or if cluster or incarnation do not match. */
     public CompletableFuture<Long> memberAt(String address) {
         long clusterId = directory.member().clusterId();
-        CompletableFuture<byte[]> answer;
+        CompletableFuture<byte[]> reply;
         try {
-            answer = network.call(address, CallKind.IDENTIFY, new byte[0], TIMEOUT);
+            reply = network.call(address, CallKind.IDENTIFY, new byte[0], TIMEOUT);
         } catch (IllegalArgumentException e) {
             return CompletableFuture.completedFuture(0L);
         }
-        return answer.handle((bytes, error) -> {
+        return reply.handle((bytes, error) -> {
             if (error != null) {
                 return 0L;
             }
@@ -170,15 +171,15 @@ public final class Contacts {
         });
     }
 
-    // ---- who is silent
+    // ---- reachability
 
     public void connected(long id) {
         silentSinceNanos.remove(id);
     }
 
     /**
-     * Tells whether a member, which may be this one, answers at another address. Until this node has failed to reach it
-     * there, it does.
+     * Whether a member, possibly this one, is reachable at a different address. It counts as reachable until a
+     * connection to it fails.
      */
     public boolean answersElsewhere(long id, String address) {
         String known = id == node.id() ? directory.member().address() : addressOf(id);
@@ -194,32 +195,32 @@ public final class Contacts {
         return since == null ? 0 : timing.nanoTime() - since;
     }
 
-    /** For how long a member has not answered, to be said behind its name; empty if it has just answered. */
+    /** A suffix for a member's name that says how long it has been unreachable; empty below one second. */
     public String silence(long id) {
         long seconds = TimeUnit.NANOSECONDS.toSeconds(silentNanos(id));
         return seconds == 0 ? "" : " (silent for " + seconds + " s)";
     }
 
-    /** A text without the times that {@link #silence} has put into it. */
+    /** Removes the suffixes of {@link #silence} from a message. */
     public static String withoutSilence(String text) {
         return text.replaceAll(" \\(silent for \\d+ s\\)", "");
     }
 
-    /** Notes that a learner is not to stay one. */
+    /** Records that a learner awaits promotion to voter. */
     public void awaitsVote(long id) {
         awaitingVote.add(id);
     }
 
-    /** Takes notice of the members as they are now: one that votes is no joiner any more, also if it is demoted later. */
+    /** Stops tracking promoted joiners, so that they do not count as joiners if they are demoted later. */
     public void membershipChanged(ConfState configuration) {
         awaitingVote.removeIf(configuration.voters()::contains);
     }
 
-    /** The learners that had joined to vote, never did, and have not answered for a minute. */
+    /** The learners that still await promotion and have been unreachable for a minute. */
     public List<Long> givenUp(ConfState configuration) {
         awaitingVote.removeIf(id -> !configuration.learners().contains(id));
         return awaitingVote.stream()
-                .filter(id -> silentNanos(id) >= GIVEN_UP_NANOS)
+                .filter(id -> silentNanos(id) >= JOINER_TIMEOUT_NANOS)
                 .sorted(Long::compareUnsigned)
                 .toList();
     }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A member's {@link Network}, for the parts that must exist before the port is opened because they handle its calls. */
+/** A late-bound {@link Network}, for components that handle calls and so must exist before the port is opened. */
 public final class Endpoint implements Caller {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
@@ -27,17 +27,16 @@ public final class Endpoint implements Caller {
         return Objects.requireNonNull(network).transport();
     }
 
-    /** Sets where another node is called. */
-    public void setPeer(long other, String address) {
-        Network net = network;
-        if (net == null) {
-            return; // The other one was faster than the opening of the port.
+    public void setPeer(long peer, String address) {
+        Network bound = network;
+        if (bound == null) {
+            return; // The peer called before binding the port had returned.
         }
         try {
-            net.transport().setPeer(other, address);
+            bound.transport().setPeer(peer, address);
         } catch (IllegalArgumentException e) {
-            // It came out of the log: whoever put it there was told too little, and no node must stop for it.
-            LOG.warn("{} cannot be reached: {}", Ids.nameOf(other), e.getMessage());
+            // An invalid address has reached the log. That must not stop the members that apply it.
+            LOG.warn("{} cannot be reached: {}", Ids.nameOf(peer), e.getMessage());
         }
     }
 

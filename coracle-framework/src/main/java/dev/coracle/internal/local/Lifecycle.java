@@ -6,25 +6,25 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Whether a member has stopped, and why. Any thread may call. */
+/** Records whether a member has stopped, and why. Thread-safe. */
 public final class Lifecycle {
-    /** Allocated in advance, for the moment when nothing can be. */
+    /** Preallocated, because allocation may fail when it is needed. */
     private static final StopReason OUT_OF_MEMORY =
             new StopReason(StopReason.Kind.FAILED, FailureAdvice.OUT_OF_MEMORY, null);
 
     private final Consumer<StopReason> shutDown;
 
-    private final AtomicReference<@Nullable StopReason> reason = new AtomicReference<>();
+    private final AtomicReference<@Nullable StopReason> stopReason = new AtomicReference<>();
     private final CompletableFuture<StopReason> stopped = new CompletableFuture<>();
 
     public Lifecycle(Consumer<StopReason> shutDown) {
         this.shutDown = shutDown;
     }
 
-    /** Begins to stop the member. Only the first reason counts. */
-    public void stop(StopReason why) {
-        if (reason.compareAndSet(null, why)) {
-            shutDown.accept(why);
+    /** Starts the shutdown. Only the first call has an effect. */
+    public void stop(StopReason reason) {
+        if (stopReason.compareAndSet(null, reason)) {
+            shutDown.accept(reason);
         }
     }
 
@@ -33,20 +33,19 @@ public final class Lifecycle {
     }
 
     public boolean hasStopped() {
-        return reason.get() != null;
+        return stopReason.get() != null;
     }
 
-    /** Why the node has stopped, or stops; null as long as it does not. */
+    /** The reason for the shutdown, or null if none has started. */
     public @Nullable StopReason stopReason() {
-        return reason.get();
+        return stopReason.get();
     }
 
-    /** Completes when the member's threads have ended and its files are closed. Has no callbacks of the application. */
+    /** Completes when the member's threads have ended and its files are closed. Runs no application callbacks. */
     public CompletableFuture<StopReason> stopped() {
         return stopped;
     }
 
-    /** The reason of a node that something has failed. */
     private static StopReason failure(Throwable cause) {
         try {
             return new StopReason(StopReason.Kind.FAILED, FailureAdvice.of(cause), cause);

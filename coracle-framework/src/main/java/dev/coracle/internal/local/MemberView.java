@@ -10,9 +10,8 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The members and their leader, as this member knows them. Any thread may call. */
+/** This member's view of the membership and the leader. Thread-safe. */
 public final class MemberView {
-
     private final NodeSlot node;
     private final Replica<?, ?> replica;
     private final DataDirectory directory;
@@ -25,24 +24,24 @@ public final class MemberView {
         this.contacts = contacts;
     }
 
-    /** The member that leads, as far as is known. */
+    /** The current leader, if known. */
     public Optional<Member> leaderMember() {
         return Optional.ofNullable(leader(RawNode.NONE));
     }
 
     /** The leader with the given id, or the current one for {@link RawNode#NONE}; null if its address is unknown. */
-    public @Nullable Member leader(long told) {
-        long leader = told == RawNode.NONE ? node.leader() : told;
+    public @Nullable Member leader(long id) {
+        long leader = id == RawNode.NONE ? node.leader() : id;
         String address = leader == RawNode.NONE ? null : contacts.addressOf(leader);
         return address == null ? null : new Member(leader, address, Member.Role.LEADER);
     }
 
-    /** The members as last applied; before anything is applied, those that the directory remembers. */
+    /** The last applied membership, or the one stored in the data directory if none has been applied yet. */
     public List<Member> members() {
-        Membership now = replica.membership();
+        Membership membership = replica.membership();
         long leader = node.leader();
-        if (!now.table().members().isEmpty()) {
-            return now.members(leader).stream()
+        if (!membership.table().members().isEmpty()) {
+            return membership.members(leader).stream()
                     .map(member -> {
                         String address = member.address().isEmpty() ? contacts.addressOf(member.id()) : null;
                         return address == null ? member : new Member(member.id(), address, member.role());
@@ -50,16 +49,16 @@ public final class MemberView {
                     .toList();
         }
 
-        List<Member> remembered = new ArrayList<>();
+        List<Member> stored = new ArrayList<>();
         directory
                 .member()
                 .peers()
-                .forEach((peer, address) -> remembered.add(
-                        new Member(peer, address, peer == leader ? Member.Role.LEADER : Member.Role.VOTER)));
-        return List.copyOf(remembered);
+                .forEach((peer, address) ->
+                        stored.add(new Member(peer, address, peer == leader ? Member.Role.LEADER : Member.Role.VOTER)));
+        return List.copyOf(stored);
     }
 
-    /** Where the other members listen, as far as that is known. */
+    /** The known addresses of the other members. */
     public List<String> otherAddresses() {
         return members().stream()
                 .filter(other -> other.id() != node.id())

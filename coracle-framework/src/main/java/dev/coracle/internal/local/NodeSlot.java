@@ -7,15 +7,14 @@ import dev.coracle.node.Reply;
 import dev.coracle.raft.RawNode;
 import org.jspecify.annotations.Nullable;
 
-/** Holds a member's {@link RaftNode}, which may start long after the member answers calls. Any thread may call. */
+/** Holds a member's {@link RaftNode}, which may start long after the member begins to serve calls. Thread-safe. */
 public final class NodeSlot {
-
     private final long id;
     private final Lifecycle lifecycle;
 
     private volatile @Nullable RaftNode node;
 
-    /** What the log said of the commit index when it was opened. */
+    /** The commit index at the time the log was opened. */
     private volatile long recoveredCommit;
 
     public NodeSlot(long id, Lifecycle lifecycle) {
@@ -41,11 +40,11 @@ public final class NodeSlot {
         return lifecycle.hasStopped();
     }
 
-    /** Why nothing can be done yet, or any more. */
+    /** The failure for a request that arrives before the node starts or after it stops. */
     public Failure notRunning() {
-        StopReason why = lifecycle.stopReason();
-        return why != null
-                ? new Failure(Failure.Kind.STOPPED, RawNode.NONE, "the node has stopped: " + why.text())
+        StopReason reason = lifecycle.stopReason();
+        return reason != null
+                ? new Failure(Failure.Kind.STOPPED, RawNode.NONE, "the node has stopped: " + reason.text())
                 : new Failure(
                         Failure.Kind.NO_LEADER,
                         RawNode.NONE,
@@ -54,24 +53,24 @@ public final class NodeSlot {
 
     /** The cause of the stop, if the member has failed. */
     public @Nullable Throwable failure() {
-        StopReason why = lifecycle.stopReason();
+        StopReason reason = lifecycle.stopReason();
         RaftNode running = node;
-        return why != null ? why.cause() : running == null ? null : running.failure();
+        return reason != null ? reason.cause() : running == null ? null : running.failure();
     }
 
-    /** Who leads, as far as is known; {@link RawNode#NONE} if nobody is. */
+    /** The leader's id, or {@link RawNode#NONE} if unknown. */
     public long leader() {
         RaftNode running = node;
         return running == null || hasStopped() ? RawNode.NONE : running.view().leader();
     }
 
-    /** The term, as far as this node knows. */
+    /** The current term, or 0 before the node starts. */
     public long term() {
         RaftNode running = node;
         return running == null ? 0 : running.view().term();
     }
 
-    /** Tells whether all is applied that was known to be committed when the log was opened. */
+    /** Whether the node has applied all entries that were known to be committed when the log was opened. */
     public boolean hasReplayed() {
         RaftNode running = node;
         return running != null && running.view().applied() >= recoveredCommit;

@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Asks all members whether they have applied an index, each of which answers when it has. */
+/** Waits until all members have applied an index. Each member delays its reply until it has. */
 final class AppliedEverywhere {
     private final NodeSlot node;
     private final MemberView view;
@@ -48,16 +48,16 @@ final class AppliedEverywhere {
         this.reply = reply;
     }
 
-    void ask() {
-        node.readAt(index, deadlineNanos, Replies.onDone(reply, applied -> askOthers()));
+    void start() {
+        node.readAt(index, deadlineNanos, Replies.onDone(reply, applied -> awaitOthers()));
     }
 
-    /** Asks the others once this member has applied the index: it knows then which members there were at that index. */
-    private void askOthers() {
+    /** Runs after this member has applied the index, because only then does it know the membership at that index. */
+    private void awaitOthers() {
         List<Member> others = view.members().stream()
                 .filter(member -> member.id() != node.id())
                 .toList();
-        AtomicInteger missing = new AtomicInteger(others.size());
+        AtomicInteger pending = new AtomicInteger(others.size());
         if (others.isEmpty()) {
             reply.done(Done.DONE);
         }
@@ -69,10 +69,10 @@ final class AppliedEverywhere {
                     .toByteArray();
             try {
                 var unused = caller.call(other.address(), CallKind.AWAIT_APPLIED, request, Duration.ofNanos(leftNanos))
-                        .whenComplete((answer, error) -> {
+                        .whenComplete((response, error) -> {
                             if (error != null) {
                                 fail(other, Calls.failure(error, RawNode.NONE));
-                            } else if (missing.decrementAndGet() == 0) {
+                            } else if (pending.decrementAndGet() == 0) {
                                 reply.done(Done.DONE);
                             }
                         });

@@ -15,19 +15,19 @@ final class LocalRead<S, T extends @Nullable Object> implements Reply<Long>, Ove
     private final Function<? super S, ? extends T> query;
     private final long deadlineNanos;
     private final OverrunWatchdog overruns;
-    private final PendingRequests.Request<T> answer;
+    private final PendingRequests.Request<T> pending;
 
     LocalRead(
             S machine,
             Function<? super S, ? extends T> query,
             long deadlineNanos,
             OverrunWatchdog overruns,
-            PendingRequests.Request<T> answer) {
+            PendingRequests.Request<T> pending) {
         this.machine = machine;
         this.query = query;
         this.deadlineNanos = deadlineNanos;
         this.overruns = overruns;
-        this.answer = answer;
+        this.pending = pending;
     }
 
     @Override
@@ -36,18 +36,18 @@ final class LocalRead<S, T extends @Nullable Object> implements Reply<Long>, Ove
         try {
             T result = ApplicationCode.call(query, machine);
             if (overruns.exit(this)) {
-                answer.done(result);
+                pending.done(result);
             }
         } catch (ApplicationCode.FailedException e) {
             if (overruns.exit(this)) {
-                answer.threw(e);
+                pending.threw(e);
             }
         }
     }
 
     @Override
     public void failed(Failure failure) {
-        answer.readFailed(failure, deadlineNanos);
+        pending.readFailed(failure, deadlineNanos);
     }
 
     @Override
@@ -58,6 +58,6 @@ final class LocalRead<S, T extends @Nullable Object> implements Reply<Long>, Ove
     @Override
     public void overran() {
         failed(new Failure(
-                Failure.Kind.TIMED_OUT, RawNode.NONE, "the query has not returned in time; it must not block"));
+                Failure.Kind.TIMED_OUT, RawNode.NONE, "the query did not return in time; it must not block"));
     }
 }

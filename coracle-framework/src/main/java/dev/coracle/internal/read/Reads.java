@@ -21,6 +21,10 @@ import org.jspecify.annotations.Nullable;
 
 /** The application's reads of a member's state machine, and the waits that are built on reads. Thread-safe. */
 public final class Reads<S> {
+    /** Asks the node to reply as soon as the state machine may be read. */
+    private interface ReadRequest {
+        void start(RaftNode node, long deadlineNanos, Reply<Long> reply);
+    }
 
     private final S machine;
     private final NodeSlot node;
@@ -66,50 +70,45 @@ public final class Reads<S> {
                 (running, deadlineNanos, reply) -> running.readAt(index, deadlineNanos, reply));
     }
 
-    /** A way to ask the node when it may be read. */
-    private interface ReadRequest {
-        void ask(RaftNode node, long deadlineNanos, Reply<Long> reply);
-    }
-
     private <T extends @Nullable Object> CompletableFuture<T> read(
             Function<? super S, ? extends T> query, Duration timeout, ReadRequest request) {
         long deadlineNanos = requests.deadline(timeout);
         Promise<T> promise = requests.newPromise();
-        PendingRequests.Request<T> answer = requests.newRead(promise);
-        if (!answer.isAdmitted()) {
+        PendingRequests.Request<T> pending = requests.newRead(promise);
+        if (!pending.tryAdmit()) {
             return promise;
         }
         RaftNode running = node.get();
         if (running == null) {
-            answer.failed(node.notRunning());
+            pending.failed(node.notRunning());
             return promise;
         }
-        request.ask(
+        request.start(
                 running,
                 deadlineNanos,
                 new LocalRead<S, T>(
-                        machine, query, deadlineNanos, requests.route().overruns(), answer));
+                        machine, query, deadlineNanos, requests.route().overruns(), pending));
         return promise;
     }
 
-    @SuppressWarnings("NullAway") // The checker does not see that a value of Void is null.
+    @SuppressWarnings("NullAway") // NullAway does not know that a Void is always null.
     public CompletableFuture<@Nullable Void> awaitAppliedEverywhere(long index) {
         long deadlineNanos = requests.deadline(requests.timeout());
         Promise<@Nullable Void> promise = requests.newPromise();
-        PendingRequests.Request<@Nullable Void> answer = requests.newRequest(promise, PendingRequests.REQUEST_BYTES);
-        if (answer.isAdmitted()) {
+        PendingRequests.Request<@Nullable Void> pending = requests.newRequest(promise, PendingRequests.REQUEST_BYTES);
+        if (pending.tryAdmit()) {
             new AppliedEverywhere(node, view, caller, timing, index, deadlineNanos, new Reply<>() {
                         @Override
                         public void done(Done done) {
-                            answer.done(null);
+                            pending.done(null);
                         }
 
                         @Override
                         public void failed(Failure failure) {
-                            answer.readFailed(failure, deadlineNanos);
+                            pending.readFailed(failure, deadlineNanos);
                         }
                     })
-                    .ask();
+                    .start();
         }
         return promise;
     }
@@ -120,13 +119,13 @@ public final class Reads<S> {
         return promise;
     }
 
-    private void awaitLeader(long deadlineNanos, PendingRequests.Request<Member> answer) {
+    private void awaitLeader(long deadlineNanos, PendingRequests.Request<Member> pending) {
         Reply<Long> reply = new Reply<>() {
             @Override
             public void done(Long index) {
                 Member leader = view.leader(RawNode.NONE);
                 if (leader != null) {
-                    answer.done(leader);
+                    pending.done(leader);
                 } else {
                     failed(new Failure(Failure.Kind.NO_LEADER, RawNode.NONE, "the leader's address is not known yet"));
                 }
@@ -135,10 +134,10 @@ public final class Reads<S> {
             @Override
             public void failed(Failure failure) {
                 if (node.hasStopped() || timing.nanoTime() - deadlineNanos >= 0) {
-                    answer.readFailed(failure, deadlineNanos);
+                    pending.readFailed(failure, deadlineNanos);
                     return;
                 }
-                timer.schedule(() -> awaitLeader(deadlineNanos, answer), timing.tickNanos());
+                timer.schedule(() -> awaitLeader(deadlineNanos, pending), timing.tickNanos());
             }
         };
         RaftNode running = node.get();

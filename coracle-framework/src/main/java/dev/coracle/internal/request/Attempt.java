@@ -10,101 +10,101 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One task on its way to the leader, whoever that is, until its deadline. What is certainly not done is tried again, at
- * once when the leader changes and after a growing pause otherwise. An unknown outcome is reported to the caller, unless
- * doing the task twice is the same as doing it once.
+ * Sends one task to the current leader, and retries until its deadline. A try that certainly had no effect is retried:
+ * immediately if the leader changes, otherwise with backoff. An unknown outcome is reported to the caller, unless the
+ * request is idempotent.
  *
- * <p>At any moment one of these holds: the node has it, the network has it, it is parked on its route, or it has
- * ended. Each of them ends in a call of {@link #done}, {@link #failed} or {@link #wake}. Every failure reaches the caller
- * through {@link #end}.
+ * <p>An unfinished attempt is always in exactly one place: in the node, on the network, or parked on its route. It
+ * leaves through {@link #done}, {@link #failed} or {@link #wake}. Every failure reaches the caller through
+ * {@link #end}.
  */
 public final class Attempt<T extends @Nullable Object> implements SessionReply<T>, OverrunWatchdog.Request {
-    private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
-    private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
+    private static final long INITIAL_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final long MAX_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
 
-    /** What part of the time others get less, so that its own word arrives before the caller's patience ends. */
-    private static final int MARGIN = 20;
+    /** A forwarded request gets 1/20 less time, so that the leader's reply arrives before the caller's deadline. */
+    private static final int MARGIN_DIVISOR = 20;
 
     private final Route route;
     private final long number;
     private final LeaderTask<T> task;
     private final long deadlineNanos;
-    private final Reply<? super T> outcome;
+    private final Reply<? super T> reply;
     private final AtomicBoolean parked = new AtomicBoolean();
-    private long pauseNanos = FIRST_PAUSE_NANOS;
+    private long backoffNanos = INITIAL_BACKOFF_NANOS;
 
-    /** How long a try may take, and when this one ends: with all others, unless it is tried in parts. */
-    private long tryNanos;
+    /** The timeout of one try. Unlimited unless {@link LeaderTask#hasTryTimeout}. */
+    private long tryTimeoutNanos;
 
     private long tryDeadlineNanos;
-    private @Nullable Failure last;
+    private @Nullable Failure lastFailure;
 
-    /** The last try with an unknown outcome. Once it is set, only the log can say that the task is not done. */
-    private @Nullable Failure doubt;
+    /** The last failure with an unknown outcome. Once it is set, only the log can prove the task had no effect. */
+    private @Nullable Failure lastUnknown;
 
-    public Attempt(Route route, LeaderTask<T> task, long deadlineNanos, Reply<? super T> outcome) {
+    public Attempt(Route route, LeaderTask<T> task, long deadlineNanos, Reply<? super T> reply) {
         this.route = route;
         this.number = route.nextAttempt();
         this.task = task;
         this.deadlineNanos = deadlineNanos;
-        this.outcome = outcome;
-        this.tryNanos = task.hasTryTimeout() ? route.firstTryNanos() : Long.MAX_VALUE;
+        this.reply = reply;
+        this.tryTimeoutNanos = task.hasTryTimeout() ? route.firstTryNanos() : Long.MAX_VALUE;
         this.tryDeadlineNanos = deadlineNanos;
     }
 
-    /** Tells it from the engine's other attempts; later ones have greater numbers. */
+    /** A number that is unique on the route. Later attempts have higher numbers. */
     public long number() {
         return number;
     }
 
-    /** Tries once. Does not block. */
+    /** Starts a try. Does not block. */
     public void begin() {
         begin(deadlineNanos - route.nanoTime());
     }
 
-    /** Tries once. Does not block. The caller knows how long it is to the deadline: each look at the clock costs time. */
+    /** Like {@link #begin()}, but saves a clock read if the caller knows the remaining time. */
     void begin(long leftNanos) {
-        boolean lastTry = tryNanos >= leftNanos;
-        tryDeadlineNanos = lastTry ? deadlineNanos : deadlineNanos - leftNanos + tryNanos;
+        boolean lastTry = tryTimeoutNanos >= leftNanos;
+        tryDeadlineNanos = lastTry ? deadlineNanos : deadlineNanos - leftNanos + tryTimeoutNanos;
         if (leftNanos <= 0) {
             expire();
         } else if (route.hasStopped()) {
             failed(route.notRunning());
         } else {
-            route.send(this, lastTry ? leftNanos : tryNanos);
+            route.send(this, lastTry ? leftNanos : tryTimeoutNanos);
         }
     }
 
-    /** How long somebody who is asked may take, if the caller waits for {@code leftNanos}. */
+    /** The timeout to give to the receiver of a request whose sender waits for {@code leftNanos}. */
     public static long lessMargin(long leftNanos) {
-        return Math.max(1, leftNanos - leftNanos / MARGIN);
+        return Math.max(1, leftNanos - leftNanos / MARGIN_DIVISOR);
     }
 
     public LeaderTask<T> task() {
         return task;
     }
 
-    /** When all tries must end. */
+    /** The deadline for all tries together. */
     @Override
     public long deadlineNanos() {
         return deadlineNanos;
     }
 
-    /** When this try must end. */
+    /** The deadline of the current try. */
     public long tryDeadlineNanos() {
         return tryDeadlineNanos;
     }
 
-    /** Takes the answer of the member that was asked. */
-    public void answered(byte[] answer, long leader) {
-        TaskCodec.Response<T> read;
+    /** Handles the encoded reply of a remote member. */
+    public void answered(byte[] bytes, long leader) {
+        TaskCodec.Response<T> response;
         route.overruns().enter(this);
         try {
-            read = TaskCodec.read(answer, task);
+            response = TaskCodec.read(bytes, task);
         } catch (Throwable e) {
-            // Also an error of the codec: nobody else would end the request.
+            // Includes an Error from the codec: nothing else would complete the request.
             if (route.overruns().exit(this)) {
-                String text = "it was done, and what came of it cannot be read: " + ApplicationCode.describe(e);
+                String text = "the request succeeded, but its result cannot be decoded: " + ApplicationCode.describe(e);
                 end(new Failure(Failure.Kind.UNKNOWN, leader, text), false);
             }
             return;
@@ -112,17 +112,17 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
         if (!route.overruns().exit(this)) {
             return;
         }
-        Failure failure = read.failure();
+        Failure failure = response.failure();
         if (failure == null) {
-            done(read.result());
-        } else if (read.refusedByLog()) {
+            done(response.result());
+        } else if (response.refusedByLog()) {
             refusedByLog(failure);
         } else {
             failed(failure);
         }
     }
 
-    /** Keeps the deadline while the result codec runs, until the returned reply is called. A late call is ignored. */
+    /** Enforces the deadline while the result codec runs, until the returned reply is called. Ignores a late call. */
     public Reply<T> watched() {
         route.overruns().enter(this);
         return Replies.<T>of(
@@ -140,12 +140,12 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
 
     @Override
     public void overran() {
-        end(new Failure(Failure.Kind.TIMED_OUT, RawNode.NONE, "the codec has not decoded the result in time"), false);
+        end(new Failure(Failure.Kind.TIMED_OUT, RawNode.NONE, "the codec did not decode the result in time"), false);
     }
 
     @Override
     public void done(T result) {
-        outcome.done(result);
+        reply.done(result);
     }
 
     @Override
@@ -155,36 +155,36 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
 
     @Override
     public void failed(Failure failure) {
-        if (!mayRepeat(failure)) {
+        if (!mayRetry(failure)) {
             end(failure, false);
             return;
         }
         if (failure.certainty() == Failure.Certainty.UNKNOWN) {
-            doubt = failure;
-            // It may only be slow: more tries than these would make it slower.
-            tryNanos = tryNanos > Long.MAX_VALUE / 2 ? Long.MAX_VALUE : 2 * tryNanos;
+            lastUnknown = failure;
+            // The leader may just be slow, and frequent retries would slow it further.
+            tryTimeoutNanos = tryTimeoutNanos > Long.MAX_VALUE / 2 ? Long.MAX_VALUE : 2 * tryTimeoutNanos;
         }
-        last = failure;
+        lastFailure = failure;
         long leftNanos = deadlineNanos - route.nanoTime();
-        long pause = Math.min(pauseNanos, Math.max(0, leftNanos));
-        pauseNanos = Math.min(2 * pauseNanos, MAX_PAUSE_NANOS);
-        // The node has just heard of another leader: nothing is to be waited for.
-        boolean elsewhere = failure.kind() == Failure.Kind.NOT_LEADER
+        long delayNanos = Math.min(backoffNanos, Math.max(0, leftNanos));
+        backoffNanos = Math.min(2 * backoffNanos, MAX_BACKOFF_NANOS);
+        // Skip the backoff if the new leader is already known.
+        boolean redirected = failure.kind() == Failure.Kind.NOT_LEADER
                 && failure.leader() != RawNode.NONE
                 && route.knowsLeader(failure.leader())
-                && pauseNanos <= 4 * FIRST_PAUSE_NANOS;
+                && backoffNanos <= 4 * INITIAL_BACKOFF_NANOS;
 
-        route.park(this, elsewhere ? 0 : pause);
+        route.park(this, redirected ? 0 : delayNanos);
     }
 
-    private boolean mayRepeat(Failure failure) {
+    private boolean mayRetry(Failure failure) {
         return switch (failure.kind()) {
             case NOT_LEADER, NO_LEADER, TRANSFERRING, CHANGE_PENDING, LOST -> true;
-            // A node that stops while another one leads is no obstacle; this one's end is.
+            // Retry if a remote node stopped, but not if this side did.
             case STOPPED -> !route.hasStopped();
             case UNKNOWN, TIMED_OUT -> task.isIdempotent() && !route.hasStopped();
-            // What may be done already must be found out; and a try that was too short says nothing of the next one.
-            case OVERLOADED, NO_SPACE -> doubt != null || (task.hasTryTimeout() && hasTryEnded());
+            // Retry to resolve an earlier unknown outcome, or if this try merely ran out of time.
+            case OVERLOADED, NO_SPACE -> lastUnknown != null || (task.hasTryTimeout() && hasTryEnded());
             case TOO_LARGE, REFUSED_CONFIG, REFUSED_TRANSFER, SNAPSHOT_FAILED, COMMAND_REFUSED -> false;
             case SESSION_EXPIRED, SESSION_IN_DOUBT, RESULT_GONE -> false;
         };
@@ -194,12 +194,12 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
         return route.nanoTime() - tryDeadlineNanos >= 0;
     }
 
-    /** Lets {@link #wake} and {@link #stop} take it. */
+    /** Allows {@link #wake} or {@link #stop} to claim the attempt. */
     void markParked() {
         parked.set(true);
     }
 
-    /** Tries again, unless somebody else has woken it already. */
+    /** Retries, unless the attempt is no longer parked. */
     void wake() {
         if (parked.compareAndSet(true, false)) {
             route.unpark(this);
@@ -207,7 +207,7 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
         }
     }
 
-    /** Ends it, if it is parked, because the node stops. */
+    /** Fails the attempt if it is parked. */
     public void stop(Failure failure) {
         if (parked.compareAndSet(true, false)) {
             route.unpark(this);
@@ -216,9 +216,10 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
     }
 
     private void expire() {
-        Failure failure = last;
+        Failure failure = lastFailure;
         if (failure == null) {
-            failure = new Failure(Failure.Kind.NO_LEADER, RawNode.NONE, "there was no time to begin");
+            failure = new Failure(
+                    Failure.Kind.NO_LEADER, RawNode.NONE, "the deadline passed before the request was sent");
         } else if (failure.kind() == Failure.Kind.NOT_LEADER) {
             failure = new Failure(
                     Failure.Kind.NO_LEADER, failure.leader(), "no leader was found in time: " + failure.text());
@@ -228,16 +229,16 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
 
     /** Reports the failure of the last try, with a certainty that holds for all tries. */
     private void end(Failure failure, boolean refusedByLog) {
-        Failure earlier = doubt;
+        Failure earlier = lastUnknown;
         boolean refusedQuery = task.isReadOnly() && failure.certainty() == Failure.Certainty.NOT_DONE;
         if (refusedByLog) {
-            SessionReply.refuse(outcome, failure);
+            SessionReply.refuse(reply, failure);
         } else if (earlier == null || refusedQuery || failure.certainty() == Failure.Certainty.UNKNOWN) {
-            outcome.failed(failure);
+            reply.failed(failure);
         } else if (failure.kind() == Failure.Kind.SESSION_EXPIRED) {
-            outcome.failed(new Failure(Failure.Kind.SESSION_IN_DOUBT, failure.leader(), failure.text()));
+            reply.failed(new Failure(Failure.Kind.SESSION_IN_DOUBT, failure.leader(), failure.text()));
         } else {
-            outcome.failed(new Failure(
+            reply.failed(new Failure(
                     earlier.kind(), earlier.leader(), earlier.text() + "; a later try failed: " + failure.text()));
         }
     }

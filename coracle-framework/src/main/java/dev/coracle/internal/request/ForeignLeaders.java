@@ -10,7 +10,7 @@ public interface ForeignLeaders {
         return false;
     }
 
-    /** Tells whether a call failed because a foreign node listens at the address, and remembers that. */
+    /** Returns whether a call failed because the address belongs to a foreign node, and if so remembers that. */
     default boolean recognize(Throwable error, String address) {
         return false;
     }

@@ -5,35 +5,34 @@ import dev.coracle.node.Reply;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** The decisions of a leader that depend on the dialect: which ids it assigns, and what it refuses. */
+/** The leader's dialect-specific decisions: which ids it assigns, and which requests it refuses. */
 public interface LeaderRules {
-
-    /** Reserves an id for a new member, which no other one gets from this leader. */
+    /** Reserves an id for a new member. This leader gives it to no other node. */
     void reserveId(TaskContext local, String address, long incarnation, long deadlineNanos, Reply<Long> reply);
 
-    /** The id for a node that asks for a ticket: a new one, unless the dialect knows the node again. */
+    /** Chooses the id for a ticket: a new one, unless the dialect recognizes the node. */
     default void ticketId(TaskContext local, String address, long incarnation, long deadlineNanos, Reply<Long> reply) {
         reserveId(local, address, incarnation, deadlineNanos, reply);
     }
 
-    /** Why a node cannot be added with an id and an address; null if it can. */
+    /** The reason why a node cannot be added with this id and address, or null if it can. */
     @Nullable
     String additionFault(long id, String address, Membership members);
 
-    /** Whether a joiner's vote waits until all voters keep up, and half of the voters cannot be removed at once. */
+    /** Whether promoting a joiner waits until all voters keep up, and removing half the voters at once is refused. */
     boolean waitsForSilentVoters();
 
-    /** Why a cluster of this dialect has no client sessions; null if it has. */
+    /** The reason why this dialect does not support client sessions, or null if it does. */
     default @Nullable String whyNoSessions() {
         return null;
     }
 
-    /** Why members of this dialect have no incarnations; null if they have. */
+    /** The reason why this dialect does not support incarnations, or null if it does. */
     default @Nullable String whyNoIncarnations() {
         return null;
     }
 
-    /** Tells whether a joiner stores no entries until its join request has ended, so that the leader cannot wait for it. */
+    /** Whether a joiner stores no entries until its join request completes, so the leader must not wait for it. */
     default CompletableFuture<Boolean> storesOnlyAfterJoining(TaskContext local, long joiner) {
         return CompletableFuture.completedFuture(false);
     }

@@ -7,40 +7,37 @@ import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Something that only the leader can do, and that any member can be asked for. Travels as a request of its {@code
- * CallKind}.
+ * An operation that only the leader can perform, but that can be submitted to any member.
  *
- * @param <T> what comes of it
+ * @param <T> the result type
  */
 public interface LeaderTask<T extends @Nullable Object> {
-    /** The kind of request. */
+    /** The {@code CallKind} under which the task is sent. */
     int kind();
 
-    /** Tells whether it may be done again when nobody knows whether it was done: twice is the same as once. */
+    /** Whether the task can safely be retried after an unknown outcome. */
     boolean isIdempotent();
 
     /**
-     * Tells whether the time for it is cut into several tries, so that a member that does not answer, or a leader that
-     * has lost its followers, costs a part of the time only. Makes sense for what {@link #isIdempotent}.
+     * Whether each try has its own timeout, so that an unresponsive member or an isolated leader does not use up all
+     * the time until the deadline. Useful only if the task {@linkplain #isIdempotent is idempotent}.
      */
     default boolean hasTryTimeout() {
         return false;
     }
 
-    /** Tells whether it changes nothing, so that the outcome of earlier tries does not matter. */
+    /** Whether the task changes nothing, so that the outcome of earlier tries does not matter. */
     default boolean isReadOnly() {
         return false;
     }
 
-    /** Writes what is to be done. */
+    /** Encodes the task's arguments. */
     void write(ByteWriter out);
 
-    /** Does it, or fails if this node does not lead. Does not block; the reply is told exactly once. */
+    /** Performs the task, or fails if this node is not the leader. Does not block, and replies exactly once. */
     void perform(TaskContext local, long deadlineNanos, Reply<T> reply);
 
-    /** Writes what came of it. */
     void writeResult(T result, ByteWriter out);
 
-    /** Reads what came of it. */
     T readResult(ByteReader in) throws MalformedException;
 }

@@ -11,7 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A member's own way to the leader: itself, or the member that it follows. */
+/** A member's route: performs a task locally on the leader, and forwards it to the leader on a follower. */
 public final class MemberRoute extends Route {
     private final NodeSlot node;
     private final Supplier<@Nullable TaskContext> context;
@@ -72,7 +72,7 @@ public final class MemberRoute extends Route {
 
         long leader = local.node().view().leader();
         if (leader == node.id() || leader == RawNode.NONE) {
-            // Without a leader the node keeps it until there is one.
+            // Without a leader, the node holds the request until one is elected.
             attempt.task().perform(local, attempt.tryDeadlineNanos(), attempt);
         } else {
             forward(attempt, local, leader, leftNanos);
@@ -80,8 +80,8 @@ public final class MemberRoute extends Route {
     }
 
     /**
-     * Passes the request of a client or joiner to the leader, once, and returns the answer in the format of {@link TaskCodec}. The
-     * sender repeats it if need be: unlike this member, which may be cut off, it can turn to another one.
+     * Forwards the request of a client or joiner to the leader once, and returns the reply in {@link TaskCodec}'s
+     * format. Retries are left to the sender, which can switch to another member if this one is partitioned.
      */
     public CompletableFuture<byte[]> relay(LeaderTask<?> task, TaskContext local, long leftNanos) {
         long leader = node.leader();
@@ -111,13 +111,13 @@ public final class MemberRoute extends Route {
         try {
             var unused = local.caller()
                     .call(address, task.kind(), request, Duration.ofNanos(leftNanos))
-                    .whenComplete((answer, error) -> {
+                    .whenComplete((reply, error) -> {
                         if (error != null && foreign.recognize(error, address)) {
                             attempt.begin();
                         } else if (error != null) {
                             attempt.failed(Calls.leaderFailure(error, leader));
                         } else {
-                            attempt.answered(answer, leader);
+                            attempt.answered(reply, leader);
                         }
                     });
         } catch (IllegalArgumentException e) {

@@ -5,23 +5,23 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Keeps the deadlines of requests whose last step is application code: a query, or the decoding of a result. The node or the
- * transport has answered by then, and no longer watches the time. One periodic check serves all requests.
+ * Enforces the deadlines of requests whose last step is application code: a query, or decoding a result. By then the
+ * node or the transport has replied and no longer tracks the deadline. One periodic check serves all requests.
  */
 public final class OverrunWatchdog {
-    private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /** A request that runs application code. */
     public interface Request {
         long deadlineNanos();
 
-        /** Fails the request, since its code did not return before the deadline or the stop. */
+        /** Fails the request because its code did not return before the deadline or the shutdown. */
         void overran();
     }
 
     private final Route route;
 
-    /** At most one for each thread. Whoever removes a request answers it. Guarded by this, like {@link #scheduled}. */
+    /** At most one per thread. Whoever removes a request must complete it. Guarded by this, like {@link #scheduled}. */
     private final List<Request> running = new ArrayList<>();
 
     private boolean scheduled;
@@ -39,7 +39,7 @@ public final class OverrunWatchdog {
             }
             scheduled = true;
         }
-        route.schedule(this::check, CHECK_NANOS);
+        route.schedule(this::check, CHECK_INTERVAL_NANOS);
     }
 
     /** Called after the application's code; false if the request has failed meanwhile. */
@@ -50,18 +50,18 @@ public final class OverrunWatchdog {
     /** Fails the requests that are overdue, or all if the route has stopped. */
     public void check() {
         List<Request> overdue;
-        boolean again;
+        boolean reschedule;
         synchronized (this) {
             overdue = running.stream()
                     .filter(request -> route.hasStopped() || route.nanoTime() - request.deadlineNanos() >= 0)
                     .toList();
             running.removeAll(overdue);
-            again = !running.isEmpty();
-            scheduled = again;
+            reschedule = !running.isEmpty();
+            scheduled = reschedule;
         }
         overdue.forEach(Request::overran);
-        if (again) {
-            route.schedule(this::check, CHECK_NANOS);
+        if (reschedule) {
+            route.schedule(this::check, CHECK_INTERVAL_NANOS);
         }
     }
 }

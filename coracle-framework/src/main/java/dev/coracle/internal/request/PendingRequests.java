@@ -14,20 +14,19 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The application's requests that await a reply: bounds their bytes and time, and completes their futures. Thread-safe. */
+/** Tracks the application's pending requests: limits their size and duration, and completes them. Thread-safe. */
 public final class PendingRequests {
-
-    /** What a request counts besides its command: as in the node. */
+    /** The overhead charged per request in addition to its command. Matches the node's accounting. */
     public static final int REQUEST_BYTES = 128;
 
-    /** A longer time is shortened to this one, so that no sum with it overflows. */
+    /** Timeouts are capped at this value, so that deadline arithmetic cannot overflow. */
     public static final Duration LONGEST = Duration.ofDays(365);
 
     private final RequestOrigin origin;
     private final long maxPendingBytes;
     private final Duration timeout;
 
-    private final AtomicLong openBytes = new AtomicLong();
+    private final AtomicLong pendingBytes = new AtomicLong();
 
     public PendingRequests(RequestOrigin origin, long maxPendingBytes, Duration timeout) {
         this.origin = origin;
@@ -54,24 +53,24 @@ public final class PendingRequests {
         return promise;
     }
 
-    /** Hands a task to the member that leads. */
+    /** Sends a task to the leader, unless too many bytes are pending. */
     public <T extends @Nullable Object> CompletableFuture<T> send(LeaderTask<T> task, int bytes, Duration timeout) {
         long timeoutNanos = nanosOf(timeout);
         Promise<T> promise = origin.newPromise();
-        Request<T> answer = newCommand(promise, bytes);
-        if (answer.isAdmitted()) {
+        Request<T> pending = newCommand(promise, bytes);
+        if (pending.tryAdmit()) {
             Route route = origin.route();
-            new Attempt<>(route, task, route.nanoTime() + timeoutNanos, answer).begin(timeoutNanos);
+            new Attempt<>(route, task, route.nanoTime() + timeoutNanos, pending).begin(timeoutNanos);
         }
         return promise;
     }
 
     public CompletableFuture<@Nullable Void> sendVoid(LeaderTask<Done> task) {
-        return withoutResult(answer -> new Attempt<>(origin.route(), task, deadline(timeout), answer).begin());
+        return withoutResult(pending -> new Attempt<>(origin.route(), task, deadline(timeout), pending).begin());
     }
 
-    /** A future of nothing, for what has no result. */
-    @SuppressWarnings("NullAway") // The checker does not see that a value of Void is null.
+    /** Adapts a callback-style request without a result to a future. */
+    @SuppressWarnings("NullAway") // NullAway does not know that a Void is always null.
     public CompletableFuture<@Nullable Void> withoutResult(Consumer<Reply<Done>> request) {
         Promise<@Nullable Void> promise = origin.newPromise();
         request.accept(new Reply<>() {
@@ -115,7 +114,7 @@ public final class PendingRequests {
         return exception(failure, false);
     }
 
-    /** @param triedElsewhere whether an earlier user of the session may have had the command applied */
+    /** @param triedElsewhere whether the command may have been applied before the session was resumed */
     public RaftException exception(Failure failure, boolean triedElsewhere) {
         RaftException.Kind kind = switch (failure.kind()) {
             case NOT_LEADER, NO_LEADER -> RaftException.Kind.NO_LEADER;
@@ -152,7 +151,7 @@ public final class PendingRequests {
         return new RaftException(kind, certainty, origin.leader(failure.leader()), text, cause);
     }
 
-    /** Answers a promise, and counts what is under way. */
+    /** One request. Its bytes count as pending from admission until it completes its promise. */
     public final class Request<T extends @Nullable Object> implements Reply<T> {
         private final Promise<T> promise;
         private final int bytes;
@@ -164,8 +163,8 @@ public final class PendingRequests {
             this.onFailure = onFailure;
         }
 
-        /** Counts the request, or fails it if there are too many. */
-        public boolean isAdmitted() {
+        /** Calls {@link #admit}, and fails the request if the limit is exceeded. */
+        public boolean tryAdmit() {
             Failure overload = admit();
             if (overload != null) {
                 failed(overload);
@@ -173,21 +172,21 @@ public final class PendingRequests {
             return overload == null;
         }
 
-        /** Counts the request; returns the failure with which it must end if there are too many. */
+        /** Counts the request as pending. Above the limit, returns a failure that the caller must fail it with. */
         public @Nullable Failure admit() {
-            long open = openBytes.addAndGet(bytes);
-            if (open <= maxPendingBytes) {
+            long total = pendingBytes.addAndGet(bytes);
+            if (total <= maxPendingBytes) {
                 return null;
             }
             return new Failure(
                     Failure.Kind.OVERLOADED,
                     RawNode.NONE,
-                    "requests of " + (open - bytes) + " bytes are under way, maxPendingBytes is " + maxPendingBytes);
+                    "requests of " + (total - bytes) + " bytes are pending, maxPendingBytes is " + maxPendingBytes);
         }
 
         @Override
         public void done(T result) {
-            openBytes.addAndGet(-bytes);
+            pendingBytes.addAndGet(-bytes);
             promise.answer(result);
         }
 
@@ -197,12 +196,12 @@ public final class PendingRequests {
         }
 
         public void fail(RaftException exception) {
-            openBytes.addAndGet(-bytes);
+            pendingBytes.addAndGet(-bytes);
             onFailure.accept(exception.kind());
             promise.fail(exception);
         }
 
-        /** A read failed, which has changed nothing. */
+        /** Fails a read. Reads change nothing, so an unknown outcome is reported as a retryable timeout. */
         public void readFailed(Failure failure, long deadlineNanos) {
             boolean late = origin.route().nanoTime() - deadlineNanos >= 0;
             if (failure.certainty() != Failure.Certainty.UNKNOWN
@@ -218,9 +217,9 @@ public final class PendingRequests {
                     null));
         }
 
-        /** The application failed where only the request suffers. */
+        /** Fails the request because its query threw. The member keeps running. */
         public void threw(ApplicationCode.FailedException failure) {
-            openBytes.addAndGet(-bytes);
+            pendingBytes.addAndGet(-bytes);
             promise.fail(new RaftException(
                     RaftException.Kind.APPLICATION,
                     RaftException.Certainty.NOT_DONE,

@@ -21,18 +21,18 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks one address after the other for the same task, to be passed on to the leader, round after round until one answers
- * or the time is up. For a node that does not know the leader yet. Silent addresses are passed over by a
- * question without effects, so the task itself is sent to one address at a time.
+ * Sends a task from a node that does not know the leader yet. Tries the addresses in rotation, asking each to relay the
+ * task, until it succeeds or the deadline passes. A probe without side effects skips unresponsive addresses, so the
+ * task itself is sent to one address at a time.
  *
- * <p>What the leader refuses is refused. That an address refuses to be asked is the word of whoever listens there, perhaps
- * a node of another cluster since a member has moved away: it counts only if all do.
+ * <p>A refusal by the leader is final. A refused call is final only if all addresses refuse, because a member may have
+ * moved and left its address to a node of another cluster.
  */
 public final class RelayedRequest<T extends @Nullable Object> {
-    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long ROUND_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** How long one member may take, so that the others get their turn. */
-    private static final long TURN_NANOS = TimeUnit.SECONDS.toNanos(5);
+    /** The timeout per address, which leaves time for the others. */
+    private static final long TRY_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private final Caller caller;
     private final World.Worker worker;
@@ -42,16 +42,16 @@ public final class RelayedRequest<T extends @Nullable Object> {
     private final long deadlineNanos;
     private final CompletableFuture<T> future = new CompletableFuture<>();
 
-    /** The addresses, the one that was asked longest ago first. */
+    /** The addresses, least recently tried first. */
     private final List<String> order;
 
     private final Set<String> refusing = new HashSet<>();
     private int tries;
 
-    /** What was said last; what a member answered stays, whoever is silent afterwards. */
-    private Failure last = new Failure(Failure.Kind.NO_LEADER, RawNode.NONE, "nobody was asked");
+    /** The failure to report. A later call that gets no reply does not overwrite a member's reply. */
+    private Failure lastFailure = new Failure(Failure.Kind.NO_LEADER, RawNode.NONE, "no member was contacted");
 
-    private boolean answered;
+    private boolean anyReplied;
 
     private RelayedRequest(
             Caller caller,
@@ -69,7 +69,7 @@ public final class RelayedRequest<T extends @Nullable Object> {
         this.deadlineNanos = deadlineNanos;
     }
 
-    /** The result, or a {@link StartException}. */
+    /** Starts the request. The future completes with the result or fails with a {@link StartException}. */
     public static <T extends @Nullable Object> CompletableFuture<T> begin(
             Caller caller,
             World.Worker worker,
@@ -77,25 +77,25 @@ public final class RelayedRequest<T extends @Nullable Object> {
             List<String> addresses,
             LeaderTask<T> task,
             long deadlineNanos) {
-        RelayedRequest<T> around = new RelayedRequest<>(caller, worker, clock, addresses, task, deadlineNanos);
-        worker.execute(around::choose);
-        return around.future;
+        RelayedRequest<T> request = new RelayedRequest<>(caller, worker, clock, addresses, task, deadlineNanos);
+        worker.execute(request::choose);
+        return request.future;
     }
 
     private void choose() {
-        long turnNanos = turnNanos();
+        long timeoutNanos = timeoutNanos();
         if (future.isDone()) {
             return;
         }
-        if (turnNanos <= 0 || order.isEmpty()) {
+        if (timeoutNanos <= 0 || order.isEmpty()) {
             future.completeExceptionally(new StartException(
                     StartException.Kind.UNREACHABLE,
-                    "none of the members " + addresses + " could pass the request on to a leader in time: "
-                            + last.text()));
+                    "none of the members " + addresses + " could forward the request to a leader in time: "
+                            + lastFailure.text()));
         } else if (order.size() == 1) {
-            ask(order.get(0));
+            send(order.get(0));
         } else {
-            // Any reaction will do: an address that fails this question quickly fails the request as quickly.
+            // An error counts too: an address that fails the probe quickly also fails the request quickly.
             var unused = StaggeredCalls.first(
                             worker,
                             order,
@@ -106,56 +106,56 @@ public final class RelayedRequest<T extends @Nullable Object> {
                                             address,
                                             CallKind.DIALECT,
                                             new byte[0],
-                                            Duration.ofNanos(turnNanos))
-                                    .handle((answer, error) -> address))
-                    .thenAccept(this::ask);
+                                            Duration.ofNanos(timeoutNanos))
+                                    .handle((reply, error) -> address))
+                    .thenAccept(this::send);
         }
     }
 
-    private long turnNanos() {
-        return Math.min(deadlineNanos - clock.nanoTime(), TURN_NANOS);
+    private long timeoutNanos() {
+        return Math.min(deadlineNanos - clock.nanoTime(), TRY_TIMEOUT_NANOS);
     }
 
-    private void ask(String address) {
-        long turnNanos = Math.max(1, turnNanos());
-        byte[] request = TaskCodec.request(task, true, Attempt.lessMargin(turnNanos));
+    private void send(String address) {
+        long timeoutNanos = Math.max(1, timeoutNanos());
+        byte[] request = TaskCodec.request(task, true, Attempt.lessMargin(timeoutNanos));
         try {
-            var unused = caller.call(address, task.kind(), request, Duration.ofNanos(turnNanos))
-                    .whenComplete((answer, error) -> worker.execute(() -> take(answer, error, address)));
+            var unused = caller.call(address, task.kind(), request, Duration.ofNanos(timeoutNanos))
+                    .whenComplete((reply, error) -> worker.execute(() -> onReply(reply, error, address)));
         } catch (IllegalArgumentException e) {
-            goOn(Replies.refused(String.valueOf(e.getMessage())), address);
+            retry(Replies.refused(String.valueOf(e.getMessage())), address);
         }
     }
 
-    private void take(byte @Nullable [] answer, @Nullable Throwable error, String address) {
-        if (answer == null) {
+    private void onReply(byte @Nullable [] reply, @Nullable Throwable error, String address) {
+        if (reply == null) {
             Throwable cause = error == null ? new IllegalStateException("no answer") : error;
             Failure failure = Calls.failure(cause, RawNode.NONE);
-            goOn(answered && failure.certainty() != Failure.Certainty.NOT_DONE ? last : failure, address);
+            retry(anyReplied && failure.certainty() != Failure.Certainty.NOT_DONE ? lastFailure : failure, address);
             return;
         }
         Failure failure;
         try {
-            TaskCodec.Response<T> read = TaskCodec.read(answer, task);
-            failure = read.failure();
+            TaskCodec.Response<T> response = TaskCodec.read(reply, task);
+            failure = response.failure();
             if (failure == null) {
-                future.complete(read.result());
+                future.complete(response.result());
                 return;
             }
         } catch (MalformedException e) {
-            failure = new Failure(Failure.Kind.UNKNOWN, RawNode.NONE, "the answer cannot be read: " + e.getMessage());
+            failure = new Failure(Failure.Kind.UNKNOWN, RawNode.NONE, "the reply cannot be decoded: " + e.getMessage());
         }
         String text = address + ": " + failure.text();
         if (failure.certainty() == Failure.Certainty.NOT_DONE) {
             future.completeExceptionally(new StartException(StartException.Kind.REFUSED, text));
         } else {
-            answered = true;
-            goOn(new Failure(failure.kind(), failure.leader(), text), address);
+            anyReplied = true;
+            retry(new Failure(failure.kind(), failure.leader(), text), address);
         }
     }
 
-    private void goOn(Failure failure, String address) {
-        last = failure;
+    private void retry(Failure failure, String address) {
+        lastFailure = failure;
         order.remove(address);
         order.add(address);
         if (failure.certainty() == Failure.Certainty.NOT_DONE) {
@@ -164,9 +164,9 @@ public final class RelayedRequest<T extends @Nullable Object> {
             refusing.remove(address);
         }
         if (refusing.containsAll(addresses)) {
-            future.completeExceptionally(new StartException(StartException.Kind.REFUSED, last.text()));
+            future.completeExceptionally(new StartException(StartException.Kind.REFUSED, lastFailure.text()));
         } else {
-            worker.schedule(this::choose, ++tries % order.size() == 0 ? PAUSE_NANOS : 0);
+            worker.schedule(this::choose, ++tries % order.size() == 0 ? ROUND_DELAY_NANOS : 0);
         }
     }
 }

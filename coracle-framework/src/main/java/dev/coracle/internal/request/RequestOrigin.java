@@ -5,23 +5,23 @@ import dev.coracle.RaftException;
 import dev.coracle.internal.future.Promise;
 import org.jspecify.annotations.Nullable;
 
-/** The member or client on which the application's requests begin. */
+/** The member or client to which the application submits its requests. */
 public interface RequestOrigin {
     Route route();
 
     <T extends @Nullable Object> Promise<T> newPromise();
 
-    /** A member that leads; null if it is not known. */
+    /** The leader to name in an exception, given the id in the failure; null if unknown. */
     @Nullable
-    Member leader(long told);
+    Member leader(long id);
 
-    /** What has stopped this side, if a failure has. */
+    /** The error that stopped this member or client, if any. */
     @Nullable
     Throwable failure();
 
-    /** A command has failed for good. */
+    /** Called when a command has failed and will not be retried. */
     default void commandFailed(RaftException.Kind kind) {}
 
-    /** A read has failed for good. */
+    /** Called when a read has failed and will not be retried. */
     default void readFailed() {}
 }

@@ -6,9 +6,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The timer for the retries and deadlines of a member's requests. Its tasks must not wait for the disk or the application. Each
- * task runs exactly once, early if the timer is closed, so that no request is left without an answer. A task must therefore not
- * schedule itself again once the member has stopped.
+ * The timer for the retries and deadlines of a member's requests. Tasks must not wait for the disk or the application.
+ * Each task runs exactly once, early if the timer is closed, so that every request gets a reply. A task must therefore
+ * not reschedule itself once the member has stopped.
  */
 public final class RequestTimer implements AutoCloseable {
     private final World.Worker worker;

@@ -6,9 +6,9 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** The way of requests to the leader, and the place where those wait that are tried again later. Any thread may call. */
+/** Delivers attempts to the leader, and holds ("parks") those that await a retry. Thread-safe. */
 public abstract class Route {
-    /** By their numbers, so that they are woken in the order in which they began. */
+    /** Sorted by attempt number, so that the oldest is retried first. */
     private final ConcurrentSkipListMap<Long, Attempt<?>> parked = new ConcurrentSkipListMap<>();
 
     private final AtomicLong attempts = new AtomicLong();
@@ -16,25 +16,25 @@ public abstract class Route {
 
     public abstract long nanoTime();
 
-    /** How long the first try of an attempt takes that has several: long enough for another leader to be elected. */
+    /** The initial timeout per try, for tasks that have one. Long enough to elect a new leader. */
     public abstract long firstTryNanos();
 
-    /** Runs a task that does not block after a while. A member that stops runs it early; a closed client drops it. */
+    /** Runs a non-blocking task after a delay. A stopping member runs it early; a closed client drops it. */
     public abstract void schedule(Runnable task, long delayNanos);
 
-    /** Tells whether this end of the route has stopped. */
+    /** Whether the member or client that owns this route has stopped. */
     public abstract boolean hasStopped();
 
-    /** Why nothing can be done yet, or any more. */
+    /** The failure for a request that is submitted before the start or after the shutdown. */
     public abstract Failure notRunning();
 
-    /** Tells whether another member is known to lead. */
+    /** Whether the given member is the known leader, and is not this member. */
     public abstract boolean knowsLeader(long expected);
 
     /**
-     * Tries once. Does not block; the attempt is answered exactly once.
+     * Sends one try. Does not block, and replies to the attempt exactly once.
      *
-     * @param leftNanos how long the try may take
+     * @param leftNanos the timeout of this try
      */
     public abstract <T extends @Nullable Object> void send(Attempt<T> attempt, long leftNanos);
 
@@ -42,19 +42,18 @@ public abstract class Route {
         return overruns;
     }
 
-    /** A number for an attempt, greater than those before. */
     final long nextAttempt() {
         return attempts.incrementAndGet();
     }
 
-    /** Keeps an attempt for a while, or until there is another leader. */
-    final void park(Attempt<?> attempt, long pauseNanos) {
+    /** Retries an attempt after a delay, or earlier if the leader changes. */
+    final void park(Attempt<?> attempt, long delayNanos) {
         parked.put(attempt.number(), attempt);
-        // Only now: an earlier timer that woke it before the entry was there would leave that entry behind.
+        // Must follow the put: otherwise an earlier timer could wake the attempt first, and leak the map entry.
         attempt.markParked();
-        schedule(attempt::wake, pauseNanos);
+        schedule(attempt::wake, delayNanos);
         if (hasStopped()) {
-            // The worker may have ended, and those that were parked have been answered, before this one was.
+            // The shutdown may already have closed the timer and failed the other parked attempts.
             attempt.stop(notRunning());
         }
     }
@@ -63,17 +62,17 @@ public abstract class Route {
         parked.remove(attempt.number());
     }
 
-    /** Tries all that wait, at once. */
+    /** Retries all parked attempts immediately. */
     public final void wakeAll() {
         List.copyOf(parked.values()).forEach(Attempt::wake);
     }
 
-    /** All that wait, the oldest first. */
+    /** The parked attempts, oldest first. */
     public final List<Attempt<?>> parked() {
         return List.copyOf(parked.values());
     }
 
-    /** Fails the attempts that wait for a retry, after this end of the route has stopped. */
+    /** Fails all parked attempts. Called on shutdown. */
     public final void stopParked() {
         parked().forEach(attempt -> attempt.stop(notRunning()));
     }

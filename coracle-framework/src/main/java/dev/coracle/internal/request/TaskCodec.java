@@ -9,9 +9,9 @@ import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;
 import org.jspecify.annotations.Nullable;
 
-/** How a {@link LeaderTask} travels, and how it comes back. */
+/** The wire format of {@link LeaderTask} requests and their replies. */
 public final class TaskCodec {
-    /** Failures by their number on the wire: new ones go to the end. */
+    /** Failure kinds, indexed by their number on the wire. Only append to this list. */
     private static final Failure.Kind[] KINDS = {
         Failure.Kind.NOT_LEADER,
         Failure.Kind.NO_LEADER,
@@ -34,30 +34,30 @@ public final class TaskCodec {
     };
 
     /**
-     * What stands in the place of a failure's kind if the result is null and its codec cannot write that. Older versions read
-     * it as a failure whose request may have been done.
+     * Sent in place of a failure kind for a null result that the codec cannot encode. Older versions read it as a
+     * failure with an unknown outcome.
      */
     private static final int NULL_RESULT = 255;
 
-    /** Follows a failure that is a refusal by the log. Older versions neither write nor read anything there. */
+    /** Appended to a failure that is a refusal by the log. Older versions neither write nor read this byte. */
     private static final byte REFUSED_BY_LOG = 1;
 
     private TaskCodec() {}
 
     /**
-     * What an answer says.
+     * A decoded reply.
      *
-     * @param failure why the request was not done; null if it was
-     * @param result what came of the request if it was done
+     * @param failure null on success
+     * @param result valid only on success
      * @param refusedByLog whether the failure is {@linkplain SessionReply a refusal by the log}
      */
     record Response<T extends @Nullable Object>(@Nullable Failure failure, T result, boolean refusedByLog) {}
 
     /**
-     * The head of a request.
+     * The header of a request.
      *
-     * @param relayed whether a member that does not lead is to pass it on
-     * @param leftNanos how much time there is
+     * @param relayed whether a follower should forward the request to the leader
+     * @param leftNanos the time until the deadline
      */
     public record Head(boolean relayed, long leftNanos) {
         public static Head read(ByteReader in) throws MalformedException {
@@ -73,25 +73,25 @@ public final class TaskCodec {
         return out.toByteArray();
     }
 
-    /** Encodes a result; if its codec fails, a failure that does not deny that the task was done. */
+    /** Encodes a result. If the codec throws, encodes a failure that does not claim that the task had no effect. */
     public static <T extends @Nullable Object> byte[] result(LeaderTask<T> task, T result) {
         ByteWriter out = new ByteWriter().bool(true);
         try {
             ApplicationCode.run(writer -> task.writeResult(result, writer), out);
         } catch (ApplicationCode.FailedException e) {
             if (result == null) {
-                return failure(NULL_RESULT, RawNode.NONE, "it was done, and its result is null");
+                return failure(NULL_RESULT, RawNode.NONE, "the request succeeded with a null result");
             }
-            e.log("a result cannot be encoded; its request is done");
-            // The caller would repeat a query with an unknown outcome until its deadline.
+            e.log("a request succeeded, but its result cannot be encoded");
+            // The caller would retry a query with an unknown outcome until its deadline.
             Failure.Kind kind = task.isReadOnly() ? Failure.Kind.RESULT_GONE : Failure.Kind.UNKNOWN;
             return failure(new Failure(
-                    kind, RawNode.NONE, "it was done, and its result cannot be encoded: " + e.getMessage()));
+                    kind, RawNode.NONE, "the request succeeded, but its result cannot be encoded: " + e.getMessage()));
         }
         return out.toByteArray();
     }
 
-    /** Writes a result that may be null, whatever its codec can write. */
+    /** Writes a nullable result, even if the codec does not support null. */
     public static <R extends @Nullable Object> void writeResult(R result, Codec<R> results, ByteWriter out) {
         out.bool(result != null);
         if (result != null) {
@@ -100,7 +100,7 @@ public final class TaskCodec {
     }
 
     /** Reads what {@link #writeResult} wrote. */
-    @SuppressWarnings("NullAway") // The result is null only where the state machine's was.
+    @SuppressWarnings("NullAway") // The result is null only if the state machine returned null.
     public static <R extends @Nullable Object> R readResult(ByteReader in, Codec<R> results) throws MalformedException {
         return in.bool("present") ? results.decode(in.rest()) : null;
     }
@@ -126,13 +126,12 @@ public final class TaskCodec {
                 .toByteArray();
     }
 
-    /** Reads an answer. */
-    @SuppressWarnings("NullAway") // The result is null where the state machine's was, or beside a failure.
-    static <T extends @Nullable Object> Response<T> read(byte[] answer, LeaderTask<T> task) throws MalformedException {
-        if (isNullResult(answer)) {
+    @SuppressWarnings("NullAway") // The result is null on failure, or if the state machine returned null.
+    static <T extends @Nullable Object> Response<T> read(byte[] reply, LeaderTask<T> task) throws MalformedException {
+        if (isNullResult(reply)) {
             return new Response<>(null, null, false);
         }
-        ByteReader in = new ByteReader(answer);
+        ByteReader in = new ByteReader(reply);
         Failure failure = readFailure(in);
         if (failure == null) {
             return new Response<>(null, task.readResult(in), false);
@@ -141,12 +140,12 @@ public final class TaskCodec {
         return new Response<>(failure, null, rest.length > 0 && rest[0] == REFUSED_BY_LOG);
     }
 
-    /** Tells whether an answer that looks like a failure stands for a null result. */
-    public static boolean isNullResult(byte[] answer) {
-        return answer.length > 1 && answer[0] == 0 && Byte.toUnsignedInt(answer[1]) == NULL_RESULT;
+    /** Whether a reply that is encoded as a failure represents a null result. */
+    public static boolean isNullResult(byte[] reply) {
+        return reply.length > 1 && reply[0] == 0 && Byte.toUnsignedInt(reply[1]) == NULL_RESULT;
     }
 
-    /** Reads a failure; null if the answer is a result, which is read next. */
+    /** Reads a failure. Returns null for a successful reply, leaving the reader at the result. */
     public static @Nullable Failure readFailure(ByteReader in) throws MalformedException {
         if (in.bool("done")) {
             return null;
@@ -154,7 +153,7 @@ public final class TaskCodec {
         int number = in.int8("kind");
         long leader = in.int64("leader");
         String text = in.text("text");
-        // What only a newer version knows may have been done.
+        // A failure kind from a newer version counts as an unknown outcome.
         return new Failure(number < KINDS.length ? KINDS[number] : Failure.Kind.UNKNOWN, leader, text);
     }
 }

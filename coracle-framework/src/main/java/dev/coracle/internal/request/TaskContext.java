@@ -21,7 +21,7 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** What a {@link LeaderTask} works with. */
+/** The parts of a running member that a {@link LeaderTask} uses. */
 public record TaskContext(
         RaftNode node,
         Replica<?, ?> replica,
@@ -40,8 +40,9 @@ public record TaskContext(
     }
 
     /**
-     * Goes on, on the applier's thread, with the members as of now if this node leads. A new leader has not applied what
-     * its predecessors committed, and would refuse or allow by an old state: hence the read.
+     * Calls {@code next} on the applier thread with the current membership, or fails if this node is not the leader. A
+     * linearizable read comes first, because a new leader may not yet have applied its predecessors' entries and would
+     * decide on a stale membership.
      */
     public void withMembership(long deadlineNanos, Reply<?> reply, Consumer<Membership> next) {
         node.read(deadlineNanos, new Reply<>() {
@@ -71,18 +72,18 @@ public record TaskContext(
         }
     }
 
-    /** Why a call got no answer, if the network says so. */
+    /** The kind of a {@link CallException}, or null for any other error. */
     public static CallException.@Nullable Kind kindOf(@Nullable Throwable error) {
         Throwable cause = error instanceof CompletionException ? error.getCause() : error;
         return cause instanceof CallException call ? call.kind() : null;
     }
 
-    /** Refuses a request about sessions in a cluster without them; false in one that has them. */
+    /** Fails the reply and returns true if the dialect does not support sessions. */
     public boolean refusesSessions(Reply<?> reply) {
         return refuses(rules.whyNoSessions(), reply);
     }
 
-    /** Refuses a request with an incarnation in a cluster without them; false in one that has them. */
+    /** Fails the reply and returns true if the dialect does not support incarnations. */
     public boolean refusesIncarnations(Reply<?> reply) {
         return refuses(rules.whyNoIncarnations(), reply);
     }
@@ -94,18 +95,17 @@ public record TaskContext(
         return reason != null;
     }
 
-    /** Says that another node leads, or none. */
     public Failure notLeader(long leader) {
         return new Failure(Failure.Kind.NOT_LEADER, leader, Ids.nameOf(node.id()) + " does not lead");
     }
 
     /**
-     * Hands leadership to that of some voters which answers and has the most; fails with the news of the new leader, or with
-     * the reason why there is none.
+     * Transfers leadership to the most up-to-date responsive member of {@code voters}. The reply always fails: with
+     * {@code NOT_LEADER} and the new leader after a transfer, otherwise with the reason why none took place.
      */
     public void handOver(List<Long> voters, long deadlineNanos, Reply<?> reply) {
         node.status(deadlineNanos, Replies.onDone(reply, status -> {
-            // To one that has just gone, or is far behind, nothing is replicated.
+            // A peer that has just disconnected or is far behind is not in the replicate state.
             List<Long> candidates = status.raft().progress().stream()
                     .filter(peer -> peer.id() != node.id()
                             && voters.contains(peer.id())
@@ -118,7 +118,7 @@ public record TaskContext(
                 reply.failed(new Failure(
                         Failure.Kind.TRANSFERRING,
                         node.id(),
-                        "no other voter answers the leader, " + Ids.nameOf(node.id()) + ", that could take over"));
+                        "no other voter is ready to take over from the leader, " + Ids.nameOf(node.id())));
                 return;
             }
             transferToFirst(candidates, deadlineNanos, reply);

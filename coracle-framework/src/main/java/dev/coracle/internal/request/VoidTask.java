@@ -4,7 +4,7 @@ import dev.coracle.internal.base.Done;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteWriter;
 
-/** One that has no result. */
+/** A task without a result. */
 public interface VoidTask extends LeaderTask<Done> {
     @Override
     default void writeResult(Done result, ByteWriter out) {}

@@ -1,77 +1,77 @@
 package dev.coracle.internal.rpc;
 
-/** The kinds of requests between members. The numbers are those on the wire. */
+/** The kinds of calls that a member serves. The numbers are part of the wire format. */
 public final class CallKind {
-    /** Who listens there? Answered with cluster, id and incarnation. */
+    /** Returns the receiver's {@link Identity}. */
     public static final int IDENTIFY = 1;
 
-    /** May this id be used with this incarnation? Answered with nothing, once that is on disk. */
+    /** Confirms that an id may be used with an incarnation. The empty reply is sent once that is durable. */
     public static final int CONFIRM_IDENTITY = 2;
 
-    /** An id, and what else a node needs to join. */
+    /** Returns a ticket: an id and the other data that a node needs to join. */
     public static final int JOIN_TICKET = 3;
 
-    /** Take a node in that has a ticket. */
+    /** Adds a node that has a ticket. */
     public static final int JOIN = 4;
 
-    /** Replicate a command. */
+    /** Replicates a command. */
     public static final int PROPOSE = 5;
 
-    /** Note a member's address and incarnation. */
+    /** Records a member's address and incarnation. */
     public static final int ANNOUNCE = 6;
 
-    /** Remove a member. */
+    /** Removes a member. */
     public static final int REMOVE = 7;
 
-    /** End a joint configuration. */
+    /** Leaves a joint configuration. */
     public static final int LEAVE_JOINT = 8;
 
-    /** Hand leadership over. */
+    /** Transfers leadership. */
     public static final int TRANSFER = 9;
 
-    /** Change the members as raftify does. */
+    /** Changes the membership with raftify's semantics. */
     public static final int CHANGE_MEMBERS = 10;
 
-    /** Open a client's session. Answered with its id. */
+    /** Opens a client session and returns its id. */
     public static final int OPEN_SESSION = 11;
 
-    /** Replicate a command of a client's session. */
+    /** Replicates a command in a client session. */
     public static final int PROPOSE_IN_SESSION = 12;
 
-    /** Close a client's session. */
+    /** Closes a client session. */
     public static final int CLOSE_SESSION = 13;
 
-    /** Which dialect is spoken there? Answered with its name. */
+    /** Returns the name of the receiver's dialect. */
     public static final int DIALECT = 14;
 
     /**
-     * Which node joins there? Answered, by a node that will ask for its vote itself, with a {@code Joiner}. Versions that
-     * must be added as voters at once do not know this kind.
+     * Returns the {@code Joiner} of a node that will request its own promotion to voter. Unknown to versions that must
+     * be added as voters immediately.
      */
     public static final int IDENTIFY_JOINER = 15;
 
-    /** Change the roles of members, or remove them, together. Unknown to versions without {@code MemberChanges}. */
+    /** Changes roles or removes members in one step. Unknown to versions without {@code MemberChanges}. */
     public static final int CHANGE_ROLES = 16;
 
-    /** Hand out a snapshot for a backup, piece by piece. */
+    /** Starts a backup, or returns the next piece of its snapshot. */
     public static final int BACKUP = 17;
 
-    /** Replicate a command. Answered with the index of its entry, too. */
+    /** Replicates a command and also returns its log index. */
     public static final int PROPOSE_WITH_INDEX = 18;
 
-    /** Wait until the state machine there has applied an index. Answered with nothing. */
+    /** Waits until the receiver has applied an index. The reply is empty. */
     public static final int AWAIT_APPLIED = 19;
 
-    /** Answer a question about the state. */
+    /** Runs a query on the leader's state machine. */
     public static final int QUERY = 20;
 
-    /** Which members are there, and which one leads? Answered with a {@link MemberList}. */
+    /** Returns the members and the leader as a {@link MemberList}. */
     public static final int MEMBERS = 21;
 
-    /** How are you? Answered with a {@code MemberReport}. */
+    /** Returns the receiver's {@code MemberReport}. */
     public static final int STATUS = 22;
 
-    /** Take a snapshot of your state. Answered with its index. */
+    /** Takes a snapshot on the receiver and returns its index. */
     public static final int SNAPSHOT = 23;
 
     private CallKind() {}

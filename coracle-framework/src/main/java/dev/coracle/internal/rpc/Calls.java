@@ -11,11 +11,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 
-/** Helpers for calls whose every failure is reported through the future. */
+/** Sends calls, reporting all errors through the future, and classifies those errors. */
 public final class Calls {
-    /** Decodes an answer. */
     public interface Decoder<T> {
-        T decode(byte[] answer) throws MalformedException;
+        T decode(byte[] reply) throws MalformedException;
     }
 
     private Calls() {}
@@ -23,7 +22,7 @@ public final class Calls {
     /**
      * Sends a request. An invalid address, which may come from another member, counts as unreachable.
      *
-     * @param clusterId 0 leaves it to the caller: a member's names its own cluster, a client's none
+     * @param clusterId 0 for the default of {@code caller}: its own cluster on a member, none on a client
      */
     public static CompletableFuture<byte[]> send(
             Caller caller, long clusterId, String address, int kind, byte[] request, Duration timeout) {
@@ -44,14 +43,14 @@ public final class Calls {
                 .thenApply(decoding(address, MemberList::decode));
     }
 
-    /** A stage of a future that decodes an answer. */
+    /** Adapts a decoder for {@code thenApply}. A malformed reply fails the future with an {@link IOException}. */
     public static <T> Function<byte[], T> decoding(String address, Decoder<T> decoder) {
-        return answer -> {
+        return reply -> {
             try {
-                return decoder.decode(answer);
+                return decoder.decode(reply);
             } catch (MalformedException e) {
                 throw new CompletionException(
-                        new IOException(address + ": the answer cannot be read: " + e.getMessage(), e));
+                        new IOException(address + ": the reply cannot be decoded: " + e.getMessage(), e));
             }
         };
     }
@@ -74,19 +73,19 @@ public final class Calls {
         return cause(error) instanceof CallException call && call.isOtherCluster();
     }
 
-    /** Why a call to the leader failed. Another cluster at its address only means that the leader is elsewhere. */
+    /** Classifies a failed call to the leader. Another cluster at its address only means that the leader moved. */
     public static Failure leaderFailure(Throwable error, long leader) {
         return isOtherCluster(error)
                 ? new Failure(Failure.Kind.NO_LEADER, leader, text(error))
                 : failure(error, leader);
     }
 
-    /** Tells whether a request got no answer because of a certificate. */
+    /** Whether the call failed because a certificate was rejected. */
     public static boolean isUntrusted(Throwable error) {
         return is(CallException.Kind.UNTRUSTED, error);
     }
 
-    /** What it means that a request got no answer. */
+    /** Converts a call's error to a failure, whose certainty says whether the request may have taken effect. */
     public static Failure failure(Throwable error, long leader) {
         Throwable cause = cause(error);
         String text = cause.getMessage() == null ? cause.toString() : cause.getMessage();

@@ -1,7 +1,7 @@
 package dev.coracle.internal.rpc;
 
 /**
- * The id and name of a cluster, and how a client finds them out.
+ * The id and name of a cluster.
  *
  * @param id 0 if unknown
  * @param name empty if unknown

@@ -7,11 +7,9 @@ import dev.coracle.internal.bytes.ByteWriter;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who listens at an address.
+ * The identity of the member that listens at an address.
  *
- * @param clusterId its cluster
- * @param id its id
- * @param incarnation the identity of its data directory
+ * @param incarnation identifies the member's data directory
  */
 public record Identity(long clusterId, long id, long incarnation) {
     public byte[] encode() {
@@ -28,24 +26,24 @@ public record Identity(long clusterId, long id, long incarnation) {
         return identity;
     }
 
-    /** Reads an identity that more may follow. */
+    /** Like {@link #read}, but allows trailing bytes. */
     public static Identity readFrom(ByteReader in) throws MalformedException {
         return new Identity(in.int64("clusterId"), in.int64("id"), in.int64("incarnation"));
     }
 
     /**
-     * Compares an incarnation with the one that is known.
+     * Checks a member's incarnation against the recorded one.
      *
-     * @param known the known one, or 0 if none is
-     * @return why the other one is refused; null if it is not
+     * @param known the recorded incarnation, or 0 if there is none
+     * @return the reason for refusing the member, or null to accept it
      */
-    public static @Nullable String refusal(long id, long known, long other) {
-        if (known == 0 || known == other) {
+    public static @Nullable String refusal(long id, long known, long actual) {
+        if (known == 0 || known == actual) {
             return null;
         }
         return Ids.nameOf(id) + " is known with the data directory " + Long.toHexString(known) + ", this one is "
-                + Long.toHexString(other) + ": its directory was emptied or replaced, and what it voted for or"
-                + " acknowledged is lost. Start it with the directory that it had, but no older copy; or let it join the"
+                + Long.toHexString(actual) + ": its directory was emptied or replaced, and what it voted for or"
+                + " acknowledged is lost. Start it with its original directory, not an older copy; or let it join the"
                 + " cluster as a new node, with an empty directory";
     }
 }

@@ -9,18 +9,18 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The members of a cluster, for its clients.
+ * The reply to {@link CallKind#MEMBERS}.
  *
- * @param leader the one that leads; {@link RawNode#NONE} if none is known to
- * @param cluster {@link ClusterIdentity#UNKNOWN} from older members, whose list ends before it
+ * @param leader the leader's id, or {@link RawNode#NONE} if unknown
+ * @param cluster {@link ClusterIdentity#UNKNOWN} from older members, which do not send it
  */
 public record MemberList(long leader, List<Member> members, ClusterIdentity cluster) {
     private static final Member.Role[] ROLES = {Member.Role.LEADER, Member.Role.VOTER, Member.Role.LEARNER};
 
-    /** A member's least bytes: id, role and the length of its address. */
+    /** The minimum size of an encoded member: id, role and address length. */
     private static final int MIN_BYTES = Long.BYTES + 1 + Integer.BYTES;
 
-    /** Where the leader listens; empty if that is not known. */
+    /** The leader's address, or empty if unknown. */
     public String leaderAddress() {
         return members.stream()
                 .filter(member -> member.id() == leader)
@@ -41,7 +41,7 @@ public record MemberList(long leader, List<Member> members, ClusterIdentity clus
         return out.int64(cluster.id()).text(cluster.name()).toByteArray();
     }
 
-    /** Reads a list; later versions may write more behind it. */
+    /** Ignores trailing bytes, which later versions may add. */
     static MemberList decode(byte[] bytes) throws MalformedException {
         ByteReader in = new ByteReader(bytes);
         long leader = in.int64("leader");
@@ -51,7 +51,9 @@ public record MemberList(long leader, List<Member> members, ClusterIdentity clus
             int role = in.int8("role");
             ByteReader.require(role < ROLES.length, "role", role + " is not known here");
             ByteReader.require(
-                    id != 0 && !RawNode.isLocalThread(id), "id", Long.toUnsignedString(id) + " is no member's");
+                    id != 0 && !RawNode.isLocalThread(id),
+                    "id",
+                    Long.toUnsignedString(id) + " is not a valid member id");
             members.add(new Member(id, in.text("address"), ROLES[role]));
         }
         byte[] rest = in.rest();

@@ -8,11 +8,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
- * Asks a list of addresses in order until one succeeds. The next address is asked as soon as the previous one fails or has been
- * silent for a short time; earlier calls stay open and can still win.
+ * Calls addresses in order until one succeeds. The next call starts when the previous one fails or has not replied
+ * within a short delay. Earlier calls stay pending and can still win.
  */
 public final class StaggeredCalls<T> {
-    /** How long an address that should answer at once may delay the next one. */
+    /** The delay between calls that are expected to reply immediately. */
     public static final long STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     private final World.Worker worker;
@@ -22,7 +22,7 @@ public final class StaggeredCalls<T> {
     private final CompletableFuture<T> result = new CompletableFuture<>();
 
     // Confined to the worker.
-    private int asked;
+    private int started;
     private int failed;
 
     private StaggeredCalls(
@@ -34,8 +34,8 @@ public final class StaggeredCalls<T> {
     }
 
     /**
-     * Returns the first success, or the last failure if all addresses fail. Calls start, and the future completes, on the
-     * worker. Once the future is completed or cancelled, no further address is asked.
+     * Returns the first success, or the last failure if all addresses fail. Calls start, and the future completes, on
+     * the worker. Once the future is completed or cancelled, no further address is asked.
      */
     public static <T> CompletableFuture<T> first(
             World.Worker worker, List<String> addresses, long stepNanos, Function<String, CompletableFuture<T>> call) {
@@ -43,16 +43,16 @@ public final class StaggeredCalls<T> {
             return CompletableFuture.failedFuture(new IOException("there is no address to ask"));
         }
         StaggeredCalls<T> calls = new StaggeredCalls<>(worker, addresses, stepNanos, call);
-        worker.execute(() -> calls.ask(0));
+        worker.execute(() -> calls.start(0));
         return calls.result;
     }
 
-    private void ask(int position) {
-        if (position != asked || position == addresses.size() || result.isDone()) {
+    private void start(int position) {
+        if (position != started || position == addresses.size() || result.isDone()) {
             return;
         }
-        asked++;
-        worker.schedule(() -> ask(position + 1), stepNanos);
+        started++;
+        worker.schedule(() -> start(position + 1), stepNanos);
         // Composing turns the exception for an invalid address into a failure of that address.
         var unused = CompletableFuture.completedFuture(addresses.get(position))
                 .thenCompose(call)
@@ -63,7 +63,7 @@ public final class StaggeredCalls<T> {
                             } else if (++failed == addresses.size()) {
                                 result.completeExceptionally(error);
                             } else {
-                                ask(position + 1);
+                                start(position + 1);
                             }
                         },
                         worker::execute);

@@ -10,11 +10,11 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 
-/** Counts what happens to a member, for {@link MemberActivity}. */
+/** Counts a member's elections, leader changes and failed requests for {@link MemberActivity}. */
 public final class ActivityCounters {
     private static final RaftException.Kind[] KINDS = RaftException.Kind.values();
 
-    // The loop's.
+    // Used by the loop thread only.
     private RoleName role = RoleName.FOLLOWER;
     private long elections;
     private long leaderChanges;
@@ -23,7 +23,7 @@ public final class ActivityCounters {
     private final AtomicLongArray failedCommands = new AtomicLongArray(KINDS.length);
     private final AtomicLong failedReads = new AtomicLong();
 
-    /** The member took a role. An election that begins with a question before the vote counts once. */
+    /** Records a role change. A pre-vote and the vote that follows it count as one election. */
     public void tookRole(RoleName newRole) {
         if (newRole == RoleName.PRE_CANDIDATE || (newRole == RoleName.CANDIDATE && role != RoleName.PRE_CANDIDATE)) {
             elections++;
@@ -42,17 +42,17 @@ public final class ActivityCounters {
         }
     }
 
-    /** A command of the application failed. Any thread may call. */
+    /** Thread-safe. */
     public void commandFailed(RaftException.Kind kind) {
         failedCommands.incrementAndGet(kind.ordinal());
     }
 
-    /** A read of the application failed. Any thread may call. */
+    /** Thread-safe. */
     public void readFailed() {
         failedReads.incrementAndGet();
     }
 
-    /** What has happened until now, beside what the node says of itself. Called on the loop. */
+    /** Combines the counters with the node's status. Called on the loop thread. */
     MemberActivity activity(NodeStatus status) {
         Map<RaftException.Kind, Long> failed = new EnumMap<>(RaftException.Kind.class);
         for (RaftException.Kind kind : KINDS) {

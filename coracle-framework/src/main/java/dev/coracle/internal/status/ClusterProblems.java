@@ -9,13 +9,13 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** What is wrong with a cluster, in words, by the reports of its members. */
+/** Describes a cluster's problems for operators, based on the members' reports. */
 public final class ClusterProblems {
-    /** How many entries a member may be behind that works as it should. */
-    private static final long USUAL_LAG = 1_000;
+    /** The number of entries by which a healthy member may lag. */
+    private static final long MAX_HEALTHY_LAG = 1_000;
 
-    /** With less room a disk is full before somebody has found more. */
-    private static final long MIN_ROOM_BYTES = 1L << 30;
+    /** With less free space, a disk may fill up before an operator can react. */
+    private static final long MIN_FREE_BYTES = 1L << 30;
 
     private final List<MemberReport> reports;
     private final List<String> found = new ArrayList<>();
@@ -24,16 +24,16 @@ public final class ClusterProblems {
         this.reports = reports;
     }
 
-    /** The problems, the worst first; empty if all is well. */
+    /** The problems, most severe first; empty for a healthy cluster. */
     public static List<String> of(List<MemberReport> reports) {
         ClusterProblems problems = new ClusterProblems(reports);
-        problems.findLeader();
-        problems.findSilent();
-        problems.findSlow();
+        problems.checkLeader();
+        problems.checkReachability();
+        problems.checkMembers();
         return List.copyOf(problems.found);
     }
 
-    private void findLeader() {
+    private void checkLeader() {
         Map<Long, String> followers = new TreeMap<>(reports.stream()
                 .filter(report -> report.leader() != 0)
                 .collect(Collectors.groupingBy(
@@ -44,39 +44,40 @@ public final class ClusterProblems {
                     "no member knows a leader, and nothing can be written: a majority of the voters must run and reach"
                             + " each other");
         } else if (followers.size() > 1) {
-            followers.forEach((leader, names) -> found.add("for " + names + " " + Ids.nameOf(leader) + " leads"));
+            followers.forEach(
+                    (leader, names) -> found.add(Ids.nameOf(leader) + " is the leader according to " + names));
         }
     }
 
-    private void findSilent() {
-        long voters = reports.stream().filter(ClusterProblems::votes).count();
-        long silent = 0;
+    private void checkReachability() {
+        long voters = reports.stream().filter(ClusterProblems::isVoter).count();
+        long unreachable = 0;
         for (MemberReport report : reports) {
             if (!report.isAnswered()) {
                 found.add(Ids.nameOf(report.member().id()) + " does not answer: " + report.silence());
-                silent += votes(report) ? 1 : 0;
+                unreachable += isVoter(report) ? 1 : 0;
             }
         }
-        if (silent > 0 && voters - silent - 1 <= voters / 2 && voters - silent > voters / 2) {
+        if (unreachable > 0 && voters - unreachable - 1 <= voters / 2 && voters - unreachable > voters / 2) {
             found.add("no other voter may fail now: start those that do not answer, or replace them");
         }
     }
 
-    private static boolean votes(MemberReport report) {
+    private static boolean isVoter(MemberReport report) {
         return report.member().role() != Member.Role.LEARNER;
     }
 
-    private void findSlow() {
+    private void checkMembers() {
         long commit = reports.stream().mapToLong(MemberReport::commit).max().orElse(0);
         for (MemberReport report : reports) {
             if (!report.isAnswered()) {
                 continue;
             }
             String name = Ids.nameOf(report.member().id());
-            if (commit - report.applied() > USUAL_LAG) {
+            if (commit - report.applied() > MAX_HEALTHY_LAG) {
                 found.add(name + " is " + (commit - report.applied()) + " entries behind");
             }
-            if (report.usableBytes() >= 0 && report.usableBytes() < MIN_ROOM_BYTES) {
+            if (report.usableBytes() >= 0 && report.usableBytes() < MIN_FREE_BYTES) {
                 found.add(name + " has only " + (report.usableBytes() >> 20) + " MiB left on its disk");
             }
             report.warnings().forEach(warning -> found.add(name + ": " + warning));

@@ -20,7 +20,6 @@ import java.util.stream.Stream;
 
 /** Collects a member's status, and its report for operators. */
 public final class LocalStatus {
-
     private final NodeSlot node;
     private final MemberView view;
     private final DataDirectory directory;
@@ -43,7 +42,6 @@ public final class LocalStatus {
         this.timing = timing;
     }
 
-    /** Asks the node for all that it knows about itself. */
     public void status(long deadlineNanos, Reply<RaftStatus> reply) {
         RaftNode running = node.get();
         if (running == null) {
@@ -74,7 +72,7 @@ public final class LocalStatus {
         }));
     }
 
-    /** What this member says of itself. Asks the system about the disk. */
+    /** Builds this member's report. May block, because it queries the free disk space. */
     public MemberReport report(RaftStatus status) {
         Module module = LocalStatus.class.getModule();
         String version = module.isNamed()
@@ -87,7 +85,7 @@ public final class LocalStatus {
         return StatusCall.of(self, status, version, leaderFor(), directory.usableBytes());
     }
 
-    /** For how long the leader has been known that is known now. */
+    /** The time since this member learned of the current leader. */
     private Duration leaderFor() {
         return node.leader() == RawNode.NONE
                 ? Duration.ZERO

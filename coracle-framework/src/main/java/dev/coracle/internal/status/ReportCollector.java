@@ -13,9 +13,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Collects the reports of all members, on one of them. */
+/** Collects the reports of this member and all others. */
 public final class ReportCollector {
-
     private final LocalStatus localStatus;
     private final Caller caller;
     private final World.Worker worker;
@@ -37,13 +36,13 @@ public final class ReportCollector {
                 Replies.onDone(reply, status -> timer.schedule(() -> collectReports(status, deadlineNanos, reply), 0)));
     }
 
-    private void collectReports(RaftStatus status, long deadlineNanos, Reply<List<MemberReport>> answer) {
+    private void collectReports(RaftStatus status, long deadlineNanos, Reply<List<MemberReport>> reply) {
         List<CompletableFuture<MemberReport>> reports = new ArrayList<>();
         for (Member member : status.members()) {
             CompletableFuture<MemberReport> report =
                     member.id() == status.id() ? new CompletableFuture<>() : StatusCall.ask(caller, member);
             if (member.id() == status.id()) {
-                // The report asks the disk for its free space.
+                // On the worker, because querying the free disk space may block.
                 worker.execute(() -> report.complete(localStatus.report(status)));
             }
             timer.schedule(
@@ -52,7 +51,7 @@ public final class ReportCollector {
             reports.add(report);
         }
         var unused = CompletableFuture.allOf(reports.toArray(CompletableFuture[]::new))
-                .thenRun(() -> answer.done(
-                        reports.stream().map(CompletableFuture::join).toList()));
+                .thenRun(() ->
+                        reply.done(reports.stream().map(CompletableFuture::join).toList()));
     }
 }

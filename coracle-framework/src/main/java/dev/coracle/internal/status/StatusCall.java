@@ -15,37 +15,36 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** The call {@link CallKind#STATUS}: asks a member for its {@link MemberReport}, and encodes the reply. */
+/** Sends the {@link CallKind#STATUS} call, and encodes and decodes its reply, a {@link MemberReport}. */
 public final class StatusCall {
-
-    /** How long a member may take to answer. */
+    /** The default timeout of the call. */
     public static final Duration PATIENCE = Duration.ofSeconds(5);
 
     private StatusCall() {}
 
-    /** Asks a member for its report; gives one in any case. */
+    /** Requests a member's report. A failed call yields a report that states the error. */
     static CompletableFuture<MemberReport> ask(Caller caller, Member member) {
         return ask(caller, 0, member, PATIENCE);
     }
 
-    /** The same for a client, whose caller does not add the cluster's id by itself. */
-    public static CompletableFuture<MemberReport> ask(Caller caller, long clusterId, Member member, Duration patience) {
-        CompletableFuture<byte[]> answer =
-                Calls.send(caller, clusterId, member.address(), CallKind.STATUS, new byte[0], patience);
-        return answer.handle((bytes, error) -> {
+    /** The variant for clients, whose {@link Caller} does not add the cluster id itself. */
+    public static CompletableFuture<MemberReport> ask(Caller caller, long clusterId, Member member, Duration timeout) {
+        CompletableFuture<byte[]> reply =
+                Calls.send(caller, clusterId, member.address(), CallKind.STATUS, new byte[0], timeout);
+        return reply.handle((bytes, error) -> {
             try {
                 return error == null
                         ? decode(member, bytes)
                         : silent(member, Calls.failure(error, RawNode.NONE).text());
             } catch (MalformedException e) {
-                return silent(member, "the answer cannot be read: " + e.getMessage());
+                return silent(member, "the reply cannot be decoded: " + e.getMessage());
             }
         });
     }
 
-    /** The report about a member that did not answer. */
-    static MemberReport silent(Member member, String why) {
-        return new MemberReport(member, why, "", 0, 0, Duration.ZERO, 0, 0, 0, 0, -1, List.of());
+    /** The report for a member that did not reply. */
+    static MemberReport silent(Member member, String reason) {
+        return new MemberReport(member, reason, "", 0, 0, Duration.ZERO, 0, 0, 0, 0, -1, List.of());
     }
 
     static MemberReport of(Member member, RaftStatus status, String version, Duration leaderFor, long usableBytes) {
@@ -64,7 +63,7 @@ public final class StatusCall {
                 status.warnings());
     }
 
-    /** The report as it travels; the one who asked knows the member. */
+    /** Encodes a report without its member, which the requester already knows. */
     public static byte[] encode(MemberReport report) {
         ByteWriter out = new ByteWriter()
                 .text(report.version())
@@ -81,7 +80,7 @@ public final class StatusCall {
         return out.toByteArray();
     }
 
-    /** Reads a report; later versions may write more behind it. */
+    /** Ignores trailing bytes, which later versions may add. */
     static MemberReport decode(Member member, byte[] bytes) throws MalformedException {
         ByteReader in = new ByteReader(bytes);
         String version = in.text("version");

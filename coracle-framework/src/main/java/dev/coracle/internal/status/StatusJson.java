@@ -6,7 +6,7 @@ import dev.coracle.raft.Status;
 import java.util.List;
 import java.util.StringJoiner;
 
-/** The JSON of raftify's DebugNode. */
+/** Formats a status as the JSON of raftify's {@code DebugNode} reply. */
 public final class StatusJson {
     private StatusJson() {}
 
@@ -43,7 +43,7 @@ public final class StatusJson {
                 + "\",\"state\":\"" + peer.state() + "\"}";
     }
 
-    /** The members, as raftify lists them. */
+    /** Formats a configuration as raftify does. */
     public static String configuration(ConfState configuration) {
         return "{\"voters\":" + ids(configuration.voters())
                 + ",\"learners\":" + ids(configuration.learners())
