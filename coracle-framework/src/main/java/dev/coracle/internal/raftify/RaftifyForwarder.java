@@ -61,7 +61,12 @@ public final class RaftifyForwarder implements ForeignLeaders {
 
     @Override
     public boolean recognize(Throwable error, String address) {
-        return Calls.is(CallException.Kind.UNKNOWN_METHOD, error) && addresses.add(address);
+        if (!Calls.is(CallException.Kind.UNKNOWN_METHOD, error)) {
+            return false;
+        }
+        // A concurrent call may have added the address already. This call must be retried too.
+        addresses.add(address);
+        return true;
     }
 
     void forgetAll() {
