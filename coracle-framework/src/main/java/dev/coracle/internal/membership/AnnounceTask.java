@@ -15,7 +15,7 @@ import dev.coracle.internal.state.Envelope;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.node.Reply;
 
-/** Notes where a member listens, and its incarnation if that is not known yet. */
+/** Records a member's address in the log, and its incarnation if that is not known yet. */
 public record AnnounceTask(long id, String address, long incarnation) implements VoidTask {
     public AnnounceTask {
         HostAndPort.require("address", address, 1);
@@ -52,21 +52,21 @@ public record AnnounceTask(long id, String address, long incarnation) implements
             if (known == null) {
                 reply.failed(Replies.refused(noMember(id)));
             } else if (local.contacts().answersElsewhere(id, address)) {
-                // A copy of its directory runs, too; or its old connection has not ended yet, and it asks again.
+                // Either a copy of its directory is running, or its old connection is still open and it will retry.
                 reply.failed(Replies.refused(
                         Ids.nameOf(id) + " still answers at " + local.contacts().addressOf(id)));
             } else {
-                note(known, local, deadlineNanos, reply);
+                updateMember(known, local, deadlineNanos, reply);
             }
         });
     }
 
-    /** What a leader says of a node that is no member, or is none any more; released versions say the same. */
+    /** The refusal for a node that is not a member. Part of the protocol: released versions send and parse it. */
     static String noMember(long id) {
         return Ids.nameOf(id) + " is no member";
     }
 
-    void note(MemberTable.Known known, TaskContext local, long deadlineNanos, Reply<Done> reply) {
+    void updateMember(MemberTable.Known known, TaskContext local, long deadlineNanos, Reply<Done> reply) {
         String refusal = Identity.refusal(id, known.incarnation(), incarnation);
         if (refusal != null) {
             reply.failed(Replies.refused(refusal));

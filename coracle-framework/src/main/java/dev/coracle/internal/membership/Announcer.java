@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Has the leader record this member's address and incarnation, where the log says something else. */
+/** Asks the leader to record this member's address and incarnation if they differ from the log. */
 public final class Announcer {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
@@ -77,23 +77,24 @@ public final class Announcer {
             new Attempt<>(route, task, deadlineNanos, new Reply<>() {
                         @Override
                         public void done(Done done) {
-                            announced(own, null);
+                            onCompleted(own, null);
                         }
 
                         @Override
                         public void failed(Failure failure) {
-                            announced(own, failure.text());
+                            onCompleted(own, failure.text());
                         }
                     })
                     .begin();
         } else {
-            // Not by way of this node: a member that the leader cannot find does not know the leader.
+            // Relay through other members: a member that the leader cannot reach does not know the leader.
             var unused = relay(task, others, deadlineNanos)
-                    .whenComplete((nothing, failure) -> announced(own, failure == null ? null : failure.getMessage()));
+                    .whenComplete(
+                            (nothing, failure) -> onCompleted(own, failure == null ? null : failure.getMessage()));
         }
     }
 
-    private void announced(MemberTable.Known own, @Nullable String failure) {
+    private void onCompleted(MemberTable.Known own, @Nullable String failure) {
         announcing.set(false);
         if (failure != null && !node.hasStopped()) {
             LOG.info(
@@ -101,7 +102,7 @@ public final class Announcer {
                     Ids.nameOf(node.id()),
                     own.address(),
                     failure);
-            // What the log says may have changed, or another leader may take it.
+            // Retry: the log may have changed, or another leader may accept the request.
             worker.schedule(this::announce, TimeUnit.SECONDS.toNanos(1));
         }
     }

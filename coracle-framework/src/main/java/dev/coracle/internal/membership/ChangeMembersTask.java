@@ -24,11 +24,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes members as raftify's ChangeConfig does: nodes are added by address, with the id given or, for 0, a new one;
- * several changes are made at once, and the joint configuration is left by order. Joiners ask for their votes
- * with the same request, which leaders of all versions know.
+ * Changes the membership like raftify's ChangeConfig. Nodes are added by address, and get a new id if theirs is 0.
+ * Multiple changes enter a joint configuration that must be left explicitly. Joiners also use this request for their
+ * promotion, because leaders of all versions support it.
  *
- * @param sender the member that the request came from, 0 for none; not part of the encoding
+ * @param sender the member that sent the request, 0 for none; not part of the encoding
  */
 public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> changes, long sender)
         implements LeaderTask<List<Long>> {
@@ -73,24 +73,24 @@ public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> c
     @Override
     public void perform(TaskContext local, long deadlineNanos, Reply<List<Long>> reply) {
         local.withMembership(deadlineNanos, reply, members -> {
-            String fault = fault(members, local);
-            if (asksForOwnVote() && members.configuration().learners().contains(sender)) {
+            String refusal = refusal(members, local);
+            if (isSelfPromotion() && members.configuration().learners().contains(sender)) {
                 local.contacts().awaitsVote(sender);
             }
-            if (fault != null) {
-                reply.failed(Replies.refused(fault));
+            if (refusal != null) {
+                reply.failed(Replies.refused(refusal));
             } else {
-                assign(0, new ArrayList<>(), members.configuration(), local, deadlineNanos, reply);
+                assignIds(0, new ArrayList<>(), members.configuration(), local, deadlineNanos, reply);
             }
         });
     }
 
-    private boolean asksForOwnVote() {
+    private boolean isSelfPromotion() {
         return sender != RawNode.NONE && changes.equals(List.of(new ConfChangeSingle(ConfChangeType.ADD_NODE, sender)));
     }
 
-    private @Nullable String fault(Membership members, TaskContext local) {
-        if (asksForOwnVote() && !members.configuration().contains(sender)) {
+    private @Nullable String refusal(Membership members, TaskContext local) {
+        if (isSelfPromotion() && !members.configuration().contains(sender)) {
             return AnnounceTask.noMember(sender);
         }
         if (changes.isEmpty() || changes.size() != addresses.size()) {
@@ -129,47 +129,49 @@ public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> c
         return null;
     }
 
-    /** Reserves the ids that are to be new, one after the other. */
-    private void assign(
+    /** Reserves an id for each change that has none, one at a time, and then applies the changes. */
+    private void assignIds(
             int position,
             List<Long> ids,
-            ConfState now,
+            ConfState current,
             TaskContext local,
             long deadlineNanos,
             Reply<List<Long>> reply) {
         if (position == changes.size()) {
-            apply(ids, now, local, deadlineNanos, reply);
+            apply(ids, current, local, deadlineNanos, reply);
             return;
         }
         ConfChangeSingle change = changes.get(position);
         if (change.nodeId() != 0) {
             ids.add(change.nodeId());
-            assign(position + 1, ids, now, local, deadlineNanos, reply);
+            assignIds(position + 1, ids, current, local, deadlineNanos, reply);
             return;
         }
         local.rules().reserveId(local, addresses.get(position), 0, deadlineNanos, Replies.onDone(reply, id -> {
             ids.add(id);
-            assign(position + 1, ids, now, local, deadlineNanos, reply);
+            assignIds(position + 1, ids, current, local, deadlineNanos, reply);
         }));
     }
 
-    private void apply(List<Long> ids, ConfState now, TaskContext local, long deadlineNanos, Reply<List<Long>> reply) {
-        List<ConfChangeSingle> named = new ArrayList<>();
-        Map<Long, MemberTable.Known> news = new HashMap<>();
+    private void apply(
+            List<Long> ids, ConfState current, TaskContext local, long deadlineNanos, Reply<List<Long>> reply) {
+        List<ConfChangeSingle> resolved = new ArrayList<>();
+        Map<Long, MemberTable.Known> updates = new HashMap<>();
         for (int i = 0; i < ids.size(); i++) {
             ConfChangeType type = changes.get(i).type();
-            named.add(new ConfChangeSingle(type, ids.get(i)));
+            resolved.add(new ConfChangeSingle(type, ids.get(i)));
             if (type != ConfChangeType.REMOVE_NODE) {
-                news.put(ids.get(i), new MemberTable.Known(addresses.get(i), 0));
+                updates.put(ids.get(i), new MemberTable.Known(addresses.get(i), 0));
             }
         }
         ConfChangeTransition transition =
-                named.size() > 1 ? ConfChangeTransition.JOINT_EXPLICIT : ConfChangeTransition.AUTO;
-        MajorityCheck.Need need = asksForOwnVote() && local.rules().waitsForSilentVoters()
+                resolved.size() > 1 ? ConfChangeTransition.JOINT_EXPLICIT : ConfChangeTransition.AUTO;
+        MajorityCheck.Need need = isSelfPromotion() && local.rules().waitsForSilentVoters()
                 ? MajorityCheck.Need.ALL
                 : MajorityCheck.Need.MAJORITY;
-        Reconfiguration.Goal goal = new Reconfiguration.Goal(named, news, transition, need);
-        new Reconfiguration(local, goal, deadlineNanos, Replies.onDone(reply, done -> reply.done(ids))).advance(now);
+        Reconfiguration.Goal goal = new Reconfiguration.Goal(resolved, updates, transition, need);
+        new Reconfiguration(local, goal, deadlineNanos, Replies.onDone(reply, done -> reply.done(ids)))
+                .advance(current);
     }
 
     @Override

@@ -7,7 +7,7 @@ import java.util.List;
 
 /** Encodes the type of a membership change in requests. */
 final class ChangeTypes {
-    /** The types of changes by their number in a request. */
+    /** The change types, indexed by their wire code. */
     static final List<ConfChangeType> TYPES = List.of(
             ConfChangeType.ADD_NODE,
             ConfChangeType.REMOVE_NODE,

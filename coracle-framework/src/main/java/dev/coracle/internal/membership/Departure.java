@@ -19,7 +19,6 @@ import java.util.concurrent.CompletableFuture;
 
 /** Stops a member that leaves its cluster, or learns that it was removed. */
 public final class Departure {
-
     private final long id;
     private final DataDirectory directory;
     private final Lifecycle lifecycle;
@@ -48,22 +47,22 @@ public final class Departure {
         this.timing = timing;
     }
 
-    /** Removes this node from the cluster, and ends it. */
+    /** Removes this member from the cluster and stops it. */
     public void leave(long deadlineNanos, Reply<Done> reply) {
         leaving = true;
         new Attempt<>(route, new RemoveTask(id), deadlineNanos, new Reply<Done>() {
                     @Override
                     public void done(Done done) {
                         worker.execute(() -> removed("its removal was acknowledged"));
-                        answerWhenDown(deadlineNanos, reply);
+                        replyWhenStopped(deadlineNanos, reply);
                     }
 
                     @Override
                     public void failed(Failure failure) {
-                        StopReason why = lifecycle.stopReason();
-                        if (why != null && why.kind() == StopReason.Kind.LEFT) {
-                            // Its own log was faster than the answer.
-                            answerWhenDown(deadlineNanos, reply);
+                        StopReason reason = lifecycle.stopReason();
+                        if (reason != null && reason.kind() == StopReason.Kind.LEFT) {
+                            // The removal was applied locally before the reply arrived.
+                            replyWhenStopped(deadlineNanos, reply);
                         } else {
                             leaving = false;
                             reply.failed(failure);
@@ -73,28 +72,30 @@ public final class Departure {
                 .begin();
     }
 
-    /** Answers when this member, which is removed, is down; at the deadline if its disk or its state machine delays that. */
-    private void answerWhenDown(long deadlineNanos, Reply<Done> reply) {
-        CompletableFuture<Boolean> down = lifecycle.stopped().thenApply(why -> true);
+    /** Replies once this member has stopped. Times out if its disk or state machine delays the stop. */
+    private void replyWhenStopped(long deadlineNanos, Reply<Done> reply) {
+        CompletableFuture<Boolean> stopped = lifecycle.stopped().thenApply(reason -> true);
         timer.schedule(
                 () -> {
-                    // The timer is closed, which runs this early, only a moment before the member is down.
+                    // Closing the timer runs this task early, just before the member stops. That is not a timeout.
                     if (!timer.isClosed()) {
-                        down.complete(false);
+                        stopped.complete(false);
                     }
                 },
                 Math.max(0, deadlineNanos - timing.nanoTime()));
-        var unused = down.thenAccept(inTime -> {
+        var unused = stopped.thenAccept(inTime -> {
             if (inTime) {
                 reply.done(Done.DONE);
             } else {
                 reply.failed(new Failure(
-                        Failure.Kind.TIMED_OUT, RawNode.NONE, Ids.nameOf(id) + " is removed, but is not down yet"));
+                        Failure.Kind.TIMED_OUT,
+                        RawNode.NONE,
+                        Ids.nameOf(id) + " was removed, but has not stopped yet"));
             }
         });
     }
 
-    /** Marks the directory and stops, now that this node is no member any more. The worker's. */
+    /** Records the removal in the directory and stops the member. Called on the worker thread. */
     public void removed(String text) {
         if (lifecycle.hasStopped()) {
             return;
@@ -105,15 +106,15 @@ public final class Departure {
             lifecycle.fail(e);
             return;
         }
-        // What was asked for is the reason, whoever is the first to say that it is done.
+        // A requested departure is reported as LEFT, whether the log or the leader confirms it first.
         StopReason.Kind kind = leaving ? StopReason.Kind.LEFT : StopReason.Kind.REMOVED;
-        String why = leaving ? "it left the cluster" : text;
-        lifecycle.stop(new StopReason(kind, Ids.nameOf(id) + " is no member any more: " + why, null));
+        String reason = leaving ? "it left the cluster" : text;
+        lifecycle.stop(new StopReason(kind, Ids.nameOf(id) + " is no member any more: " + reason, null));
     }
 
     /**
-     * Stops, since the others know this node no more. NB: the directory stays what it is, as its own log does not say so:
-     * if the others are wrong, it goes on with the next start.
+     * Stops the member because the others no longer know it. NB: the local log does not confirm the removal, so the
+     * directory is unchanged. If the others are wrong, the member can be restarted.
      */
     public void forgotten(String text) {
         StopReason.Kind kind = leaving ? StopReason.Kind.LEFT : StopReason.Kind.REMOVED;

@@ -29,11 +29,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Takes a node in that has its id. */
+/** Adds a node that has reserved its id. */
 public record JoinTask(long id, String address, long incarnation) implements VoidTask {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
-    /** How long a node that wants to join may take to answer the leader. */
+    /** The timeout of the leader's call to the joining node. */
     private static final Duration IDENTIFY_TIMEOUT = Duration.ofSeconds(2);
 
     public JoinTask {
@@ -67,53 +67,52 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
             return;
         }
         local.withMembership(deadlineNanos, reply, members -> {
-            if (isToBeTakenIn(members, local, deadlineNanos, reply)) {
+            if (needsAdding(members, local, deadlineNanos, reply)) {
                 identify(local, deadlineNanos, reply);
             }
         });
     }
 
-    /** Tells whether the node only lacks its place in the configuration; if not, sees to the reply. */
-    private boolean isToBeTakenIn(Membership members, TaskContext local, long deadlineNanos, Reply<Done> reply) {
+    /** Whether the node can and must still be added. If not, this method takes care of the reply. */
+    private boolean needsAdding(Membership members, TaskContext local, long deadlineNanos, Reply<Done> reply) {
         MemberTable table = members.table();
         MemberTable.Known known = table.member(id);
         if (known != null) {
-            note(known, local, deadlineNanos, reply);
+            updateMember(known, local, deadlineNanos, reply);
         } else if (table.removed().contains(id)) {
             reply.failed(Replies.refused(Ids.nameOf(id) + " was removed from the cluster; empty its directory,"
                     + " or set it aside, and let it join as a new node"));
         } else if (Long.compareUnsigned(id, table.nextId()) >= 0) {
-            reply.failed(Replies.refused("id: " + Long.toUnsignedString(id) + " was not given by this cluster"));
+            reply.failed(Replies.refused("id: " + Long.toUnsignedString(id) + " was not issued by this cluster"));
         } else {
             return true;
         }
         return false;
     }
 
-    /** It is a member already, perhaps at another address. */
-    private void note(MemberTable.Known known, TaskContext local, long deadlineNanos, Reply<Done> reply) {
-        new AnnounceTask(id, address, incarnation).note(known, local, deadlineNanos, reply);
+    /** Handles a node that is already a member, possibly at another address. */
+    private void updateMember(MemberTable.Known known, TaskContext local, long deadlineNanos, Reply<Done> reply) {
+        new AnnounceTask(id, address, incarnation).updateMember(known, local, deadlineNanos, reply);
     }
 
     /**
-     * Calls the node before it is added: one that cannot be reached would be of no use to the cluster, and an address
-     * of another member must really have become this node's. A node that does not ask for its vote itself, as those of
-     * versions that know no such thing, is added as a voter at once.
+     * Calls the node before adding it, to verify that it is reachable and owns the address, which may have been another
+     * member's. Nodes of older versions do not request promotion, so they are added as voters directly.
      */
     private void identify(TaskContext local, long deadlineNanos, Reply<Done> reply) {
-        var unused = call(CallKind.IDENTIFY_JOINER, local).whenComplete((answer, error) -> {
+        var unused = call(CallKind.IDENTIFY_JOINER, local).whenComplete((response, error) -> {
             if (TaskContext.kindOf(error) == CallException.Kind.REFUSED) {
                 var unusedToo = call(CallKind.IDENTIFY, local)
-                        .whenComplete((older, itsTrouble) -> identified(
-                                () -> new Joiner(Identity.read(new ByteReader(older)), 0, true),
-                                itsTrouble,
+                        .whenComplete((legacyResponse, legacyError) -> onIdentified(
+                                () -> new Joiner(Identity.read(new ByteReader(legacyResponse)), 0, true),
+                                legacyError,
                                 ConfChangeType.ADD_NODE,
                                 local,
                                 deadlineNanos,
                                 reply));
             } else {
-                identified(
-                        () -> Joiner.read(new ByteReader(answer)),
+                onIdentified(
+                        () -> Joiner.read(new ByteReader(response)),
                         error,
                         ConfChangeType.ADD_LEARNER_NODE,
                         local,
@@ -127,41 +126,41 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
         return local.call(address, kind, new byte[0], IDENTIFY_TIMEOUT);
     }
 
-    /** What a node has answered. */
-    private interface Answer {
+    /** Decodes the joining node's response. */
+    private interface Response {
         Joiner read() throws MalformedException;
     }
 
-    private void identified(
-            Answer answer,
+    private void onIdentified(
+            Response response,
             @Nullable Throwable error,
             ConfChangeType type,
             TaskContext local,
             long deadlineNanos,
             Reply<Done> reply) {
         Joiner joiner = null;
-        String fault;
+        String refusal;
         try {
             if (error != null) {
-                fault = "it does not answer the leader: " + text(error);
+                refusal = "it does not answer the leader: " + text(error);
             } else {
-                joiner = answer.read();
-                fault = fault(joiner.identity());
+                joiner = response.read();
+                refusal = refusal(joiner.identity());
             }
         } catch (MalformedException e) {
-            fault = e.getMessage();
+            refusal = e.getMessage();
         }
-        if (joiner == null || fault != null) {
-            String text = "address: " + address + ": " + fault;
-            // A node that answers too late may only have a busy machine.
-            boolean late = TaskContext.kindOf(error) == CallException.Kind.DEADLINE;
-            reply.failed(late ? MajorityCheck.waiting(text) : Replies.refused(text));
+        if (joiner == null || refusal != null) {
+            String text = "address: " + address + ": " + refusal;
+            // A timeout may only mean that the node's machine is busy.
+            boolean timedOut = TaskContext.kindOf(error) == CallException.Kind.DEADLINE;
+            reply.failed(timedOut ? MajorityCheck.retryable(text) : Replies.refused(text));
             return;
         }
         Joiner found = joiner;
-        // Meanwhile it may have been added, by way of another member, and removed again.
+        // Check again: it may have been added through another member meanwhile, and even removed.
         local.withMembership(deadlineNanos, reply, members -> {
-            if (isToBeTakenIn(members, local, deadlineNanos, reply)) {
+            if (needsAdding(members, local, deadlineNanos, reply)) {
                 add(found, type, members, local, deadlineNanos, reply);
             }
         });
@@ -172,7 +171,7 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
         return cause == null ? error.toString() : cause.getMessage();
     }
 
-    private @Nullable String fault(Identity found) {
+    private @Nullable String refusal(Identity found) {
         return found.id() == id && found.incarnation() == incarnation
                 ? null
                 : Ids.nameOf(found.id()) + " listens there";
@@ -193,7 +192,7 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
         List<Long> givenUp = local.contacts().givenUp(members.configuration());
         List<ConfChangeSingle> changes = new ArrayList<>();
         members.table().members().forEach((member, known) -> {
-            // Not of one that has moved, which the log does not say yet.
+            // Do not replace a member that has moved, even if the log still has its old address.
             boolean sameAddress = known.address().equals(address)
                     && member != local.node().id()
                     && address.equals(local.contacts().addressOf(member));
@@ -204,10 +203,10 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
                         Ids.nameOf(member),
                         sameAddress
                                 ? ", whose address " + address
-                                        + " it has: that one's data directory was emptied or replaced"
+                                        + " it now has: that member's data directory was emptied or replaced"
                                 : member == joiner.replaces()
-                                        ? ", as it was told to"
-                                        : ", which joined to vote, and was gone before it did");
+                                        ? ", as requested"
+                                        : ", which became unreachable before its promotion");
                 changes.add(new ConfChangeSingle(ConfChangeType.REMOVE_NODE, member));
             }
         });

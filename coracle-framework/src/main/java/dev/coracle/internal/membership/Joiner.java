@@ -6,11 +6,11 @@ import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.rpc.Identity;
 
 /**
- * What a node that joins says of itself when the leader calls it.
+ * A joining node's reply to the leader's identification call.
  *
- * @param identity which node it is
- * @param replaces the id of the member whose place it takes, 0 for none
- * @param votes whether it will ask for its vote; if not, it stays a learner
+ * @param identity the node's identity
+ * @param replaces the id of the member that it replaces, 0 for none
+ * @param votes whether it will request promotion; if not, it stays a learner
  */
 public record Joiner(Identity identity, long replaces, boolean votes) {
     public byte[] encode() {

@@ -29,20 +29,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks for the other members as long as no leader is known: at the addresses that the start named, and where they were
- * last. So a cluster whose members have all moved finds itself. And a member asks those that answer to have the leader note
- * where it listens, from which it learns, too, that it was removed while it was down.
+ * Probes the configured and last known addresses of the other members while there is no leader, so that a cluster
+ * recovers even if all members have moved. Also announces this member's address through the members that respond, which
+ * reveals whether it was removed while it was down.
  */
 public final class LeaderSearch {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
-    /** How many election timeouts without a leader pass between two searches. */
-    private static final int PAUSE = 3;
+    /** The number of election timeouts between two searches. */
+    private static final int CHECKS_PER_SEARCH = 3;
 
-    /** After how long without a leader an operator is warned for the first time; then after twice as long, up to a limit. */
+    /** The time without a leader before the first warning. The interval then doubles, up to a limit. */
     private static final long FIRST_WARNING_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    private static final long MAX_WARNING_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(10);
+    private static final long MAX_WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(10);
 
     private final NodeSlot node;
     private final Replica<?, ?> replica;
@@ -54,19 +54,18 @@ public final class LeaderSearch {
     private final World.Worker worker;
     private final Timing timing;
 
-    /** Addresses that the start named, whatever the directory remembers. */
-    private final List<String> named;
+    /** The addresses given at startup, which may differ from those in the directory. */
+    private final List<String> configuredAddresses;
 
-    private final AtomicBoolean reporting = new AtomicBoolean();
+    private final AtomicBoolean announcing = new AtomicBoolean();
 
-    /** How many looks in a row found no leader. The worker's. */
-    private int without;
+    /** Consecutive checks that found no leader. This and the fields below are used by the worker thread only. */
+    private int leaderlessChecks;
 
-    /** Since when there is no leader, and when that is logged next. The worker's. */
-    private long sinceNanos;
+    private long leaderlessSinceNanos;
 
-    private long warningNanos;
-    private long warningPauseNanos;
+    private long nextWarningNanos;
+    private long warningIntervalNanos;
 
     public LeaderSearch(
             NodeSlot node,
@@ -78,7 +77,7 @@ public final class LeaderSearch {
             Caller caller,
             World.Worker worker,
             Timing timing,
-            List<String> named) {
+            List<String> configuredAddresses) {
         this.node = node;
         this.replica = replica;
         this.directory = directory;
@@ -88,23 +87,23 @@ public final class LeaderSearch {
         this.caller = caller;
         this.worker = worker;
         this.timing = timing;
-        this.named = named;
+        this.configuredAddresses = configuredAddresses;
     }
 
-    /** Looks now and then, until the node ends. */
+    /** Checks for a leader once per election timeout, until the node stops. */
     void watch() {
         if (node.hasStopped()) {
             return;
         }
         if (node.leader() != RawNode.NONE) {
-            without = 0;
+            leaderlessChecks = 0;
         } else {
-            if (without == 0) {
-                sinceNanos = timing.nanoTime();
-                warningPauseNanos = FIRST_WARNING_NANOS;
-                warningNanos = sinceNanos + warningPauseNanos;
+            if (leaderlessChecks == 0) {
+                leaderlessSinceNanos = timing.nanoTime();
+                warningIntervalNanos = FIRST_WARNING_NANOS;
+                nextWarningNanos = leaderlessSinceNanos + warningIntervalNanos;
             }
-            if (without++ % PAUSE == 0) {
+            if (leaderlessChecks++ % CHECKS_PER_SEARCH == 0) {
                 search();
             }
         }
@@ -113,74 +112,77 @@ public final class LeaderSearch {
 
     private void search() {
         Set<String> addresses = new LinkedHashSet<>(view.otherAddresses());
-        addresses.addAll(named);
+        addresses.addAll(configuredAddresses);
         addresses.remove(directory.member().address());
-        Map<String, CompletableFuture<Long>> answers = new LinkedHashMap<>();
-        addresses.forEach(address -> answers.put(address, contacts.memberAt(address)));
-        CompletableFuture<?> all = CompletableFuture.allOf(answers.values().toArray(CompletableFuture[]::new));
-        var unused = all.thenRun(() -> worker.execute(() -> warn(found(answers))));
-        // A silent address must not delay the use of those that have answered.
+        Map<String, CompletableFuture<Long>> responses = new LinkedHashMap<>();
+        addresses.forEach(address -> responses.put(address, contacts.memberAt(address)));
+        CompletableFuture<?> all = CompletableFuture.allOf(responses.values().toArray(CompletableFuture[]::new));
+        var unused = all.thenRun(() -> worker.execute(() -> warn(processResponses(responses))));
+        // An unresponsive address must not delay the use of the other responses.
         worker.schedule(
                 () -> {
                     if (!all.isDone()) {
-                        found(answers);
+                        processResponses(responses);
                     }
                 },
                 StaggeredCalls.STEP_NANOS);
     }
 
-    /** Uses the answers that have come so far; returns the members that gave them. */
-    private Set<Long> found(Map<String, CompletableFuture<Long>> answers) {
-        List<String> answering = new ArrayList<>();
+    /** Processes the responses received so far; returns the ids of their senders. */
+    private Set<Long> processResponses(Map<String, CompletableFuture<Long>> responses) {
+        List<String> reachable = new ArrayList<>();
         Set<Long> known = new LinkedHashSet<>();
-        answers.forEach((address, answer) -> {
-            long member = answer.getNow(RawNode.NONE);
+        responses.forEach((address, response) -> {
+            long member = response.getNow(RawNode.NONE);
             if (member != RawNode.NONE && member != node.id()) {
-                answering.add(address);
-                // Those that are where they were come first.
+                reachable.add(address);
+                // If a member responds at several addresses, its last known one comes first and wins.
                 if (known.add(member)) {
                     contacts.learnFromMember(member, address);
                 }
             }
         });
         boolean isMember = replica.membership().table().member(node.id()) != null;
-        if (isMember && !answering.isEmpty() && node.leader() == RawNode.NONE && reporting.compareAndSet(false, true)) {
+        if (isMember
+                && !reachable.isEmpty()
+                && node.leader() == RawNode.NONE
+                && announcing.compareAndSet(false, true)) {
             ClusterFile file = directory.member();
             var unused = RelayedRequest.begin(
                             caller,
                             worker,
                             timing.clock(),
-                            answering,
+                            reachable,
                             new AnnounceTask(file.id(), file.address(), file.incarnation()),
                             timing.requestDeadlineNanos())
-                    .whenComplete((done, failure) -> reported(failure));
+                    .whenComplete((done, failure) -> onAnnounced(failure));
         }
         return known;
     }
 
-    /** Says now and then that there is no leader, and which voters do not answer. */
-    private void warn(Set<Long> answering) {
+    /** Logs a rate-limited warning that there is no leader, naming the unreachable voters. */
+    private void warn(Set<Long> reachable) {
         long now = timing.nanoTime();
-        if (without == 0 || node.leader() != RawNode.NONE || now - warningNanos < 0) {
+        if (leaderlessChecks == 0 || node.leader() != RawNode.NONE || now - nextWarningNanos < 0) {
             return;
         }
-        warningPauseNanos = Math.min(2 * warningPauseNanos, MAX_WARNING_PAUSE_NANOS);
-        warningNanos = now + warningPauseNanos;
-        String silent = replica.membership().configuration().voters().stream()
-                .filter(voter -> voter != node.id() && !answering.contains(voter))
+        warningIntervalNanos = Math.min(2 * warningIntervalNanos, MAX_WARNING_INTERVAL_NANOS);
+        nextWarningNanos = now + warningIntervalNanos;
+        String unreachable = replica.membership().configuration().voters().stream()
+                .filter(voter -> voter != node.id() && !reachable.contains(voter))
                 .map(voter -> Ids.nameOf(voter) + " at " + contacts.addressOf(voter))
                 .collect(Collectors.joining(", "));
         LOG.warn(
                 "{} has known no leader for {} s, and takes no writes: {}",
                 Ids.nameOf(node.id()),
-                TimeUnit.NANOSECONDS.toSeconds(now - sinceNanos),
-                silent.isEmpty()
+                TimeUnit.NANOSECONDS.toSeconds(now - leaderlessSinceNanos),
+                unreachable.isEmpty()
                         ? "all voters answer; if this lasts, their clocks or disks may be too slow for elections"
-                        : "no answer from " + silent + ". A majority of the voters must run and reach each other");
+                        : "no answer from " + unreachable + ". A majority of the voters must run and reach each other");
     }
 
-    private void reported(@Nullable Throwable failure) {
-        reporting.set(false);
+    private void onAnnounced(@Nullable Throwable failure) {
+        announcing.set(false);
         String text = failure == null ? "" : String.valueOf(failure.getMessage());
         if (text.endsWith(AnnounceTask.noMember(node.id()))) {
             departure.forgotten(text);

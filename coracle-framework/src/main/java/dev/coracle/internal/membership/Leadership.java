@@ -44,7 +44,7 @@ public final class Leadership {
         this.timing = timing;
     }
 
-    /** Gives leadership up if this node leads in a term. */
+    /** Steps down if this node leads in the given term. */
     public void stepDown(long term, long deadlineNanos, Reply<Done> reply) {
         RaftNode running = node.get();
         if (running == null) {
@@ -69,8 +69,8 @@ public final class Leadership {
     }
 
     /**
-     * Gives leadership to another voter, if this node leads and one takes it within an election timeout. Returns when that
-     * is decided, so that whoever stops the node next leaves a cluster that has a leader.
+     * Transfers leadership to another voter if this node leads, so that stopping it does not leave the cluster
+     * leaderless. Blocks until the transfer ends, for at most an election timeout.
      */
     public void handOver() {
         TaskContext local = context.get();
@@ -79,25 +79,25 @@ public final class Leadership {
         if (local == null || node.hasStopped() || alone || local.node().view().leader() != node.id()) {
             return;
         }
-        CompletableFuture<Failure> decided = new CompletableFuture<>();
-        long nanos = Math.min(timing.electionNanos(), timing.requestNanos());
-        local.handOver(configuration.voters(), timing.nanoTime() + nanos, new Reply<Done>() {
+        CompletableFuture<Failure> finished = new CompletableFuture<>();
+        long timeoutNanos = Math.min(timing.electionNanos(), timing.requestNanos());
+        local.handOver(configuration.voters(), timing.nanoTime() + timeoutNanos, new Reply<Done>() {
             @Override
             public void done(Done nothing) {
-                throw Check.unreachable("a hand-over ends in the news of who leads");
+                throw Check.unreachable("a handover always reports its outcome as a failure");
             }
 
             @Override
-            public void failed(Failure news) {
-                decided.complete(news);
+            public void failed(Failure outcome) {
+                finished.complete(outcome);
             }
         });
-        Waits.uninterruptibly(threads, decided);
-        Failure news = decided.join();
-        if (news.kind() == Failure.Kind.NOT_LEADER) {
-            LOG.info("{} has handed over to {}", Ids.nameOf(node.id()), Ids.nameOf(news.leader()));
+        Waits.uninterruptibly(threads, finished);
+        Failure outcome = finished.join();
+        if (outcome.kind() == Failure.Kind.NOT_LEADER) {
+            LOG.info("{} has handed over to {}", Ids.nameOf(node.id()), Ids.nameOf(outcome.leader()));
         } else {
-            LOG.info("{} has not handed over: {}", Ids.nameOf(node.id()), news.text());
+            LOG.info("{} has not handed over: {}", Ids.nameOf(node.id()), outcome.text());
         }
     }
 }

@@ -9,7 +9,10 @@ import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.ConfChangeV2;
 
-/** Ends a joint configuration. It needs no check: its entry commits only if a majority of the new voters stores it. */
+/**
+ * Leaves a joint configuration. Needs no {@link MajorityCheck}: its entry commits only if a majority of the new voters
+ * stores it.
+ */
 public record LeaveJointTask() implements VoidTask {
     @Override
     public int kind() {

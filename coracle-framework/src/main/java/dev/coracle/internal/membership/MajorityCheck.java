@@ -22,25 +22,25 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Proves that the new voters keep up with the log, before the leader changes the voters. No failure of it is uncertain,
- * since it changes nothing.
+ * Verifies that the new voters keep up with the log before the leader changes the voters. It changes nothing, so its
+ * failures never have an unknown outcome.
  *
- * <p>It waits twice, each time for a fixed index, because under load nobody is at the newest one. First the voters must
- * store the present commit index; so a change that is refused again and again adds nothing to the log. In an idle cluster
- * a dead member has stored that index too, so they must then store and apply a new, empty entry.
+ * <p>It waits twice, each time for a fixed index, because under load no follower has the newest entry. First the voters
+ * must store the current commit index, so that repeated refusals add nothing to the log. In an idle cluster a dead
+ * member has that index too, so they must then store and apply a new, empty entry: the barrier.
  *
- * <p>The steps run one after the other, on several threads. Only the sets are used concurrently.
+ * <p>The steps run sequentially, on several threads. Only the sets are used concurrently.
  */
 final class MajorityCheck {
     /** Which of the new voters must keep up. */
     enum Need {
         /** A majority, and each learner that is promoted. */
         MAJORITY,
-        /** All that are members already: for the vote of a joiner, on which no operator has decided. */
+        /** All that are already members. Used for a joiner's promotion, which no operator has requested. */
         ALL
     }
 
-    /** Part of the refusal of a joiner that waits for other members. Released leaders use the same words. */
+    /** Marks the refusal of a joiner that must wait for other members. Released leaders send the same text. */
     static final String WAITS_FOR_OTHERS = "no voter is added meanwhile";
 
     private static final long FIRST_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
@@ -53,12 +53,12 @@ final class MajorityCheck {
     private final Reply<List<Long>> reply;
 
     /** The longest wait for an index, which also limits the age of the proof. */
-    private final long patienceNanos;
+    private final long maxWaitNanos;
 
-    /** The voters that were asked whether they have applied the new entry, unless the call failed. */
+    /** The voters with a pending or successful call that awaits the barrier. */
     private final Set<Long> asked = ConcurrentHashMap.newKeySet();
 
-    /** The voters that have applied the new entry, or do not know the question. */
+    /** The voters that have applied the barrier, or do not support the call. */
     private final Set<Long> applied = ConcurrentHashMap.newKeySet();
 
     /** The nodes that this request adds. */
@@ -68,11 +68,11 @@ final class MajorityCheck {
     private final Set<Long> exemptJoiners = ConcurrentHashMap.newKeySet();
 
     private long index;
-    private long untilNanos;
+    private long waitDeadlineNanos;
     private long pollNanos;
 
-    /** Whether the wait was over when the status that is being judged was requested. */
-    private boolean lastLook;
+    /** Whether the wait had expired when the current status was requested. */
+    private boolean lastPoll;
 
     /**
      * @param joiners the learners that an earlier step of the same request has added
@@ -91,17 +91,17 @@ final class MajorityCheck {
         this.joiners = joiners;
         this.deadlineNanos = deadlineNanos;
         this.reply = reply;
-        this.patienceNanos = Math.max(Contacts.TIMEOUT.toNanos(), local.electionNanos());
+        this.maxWaitNanos = Math.max(Contacts.TIMEOUT.toNanos(), local.electionNanos());
     }
 
-    /** A refusal that a member tries again, as long as its caller has time. */
-    static Failure waiting(String text) {
+    /** A refusal that members retry until the caller's deadline. */
+    static Failure retryable(String text) {
         return new Failure(Failure.Kind.CHANGE_PENDING, RawNode.NONE, text);
     }
 
     void begin() {
         joiners.forEach(this::askWhetherExempt);
-        await(local.node().view().commit(), this::judgeCommitIndex);
+        await(local.node().view().commit(), this::checkCommitIndex);
     }
 
     private void askWhetherExempt(long joiner) {
@@ -112,11 +112,11 @@ final class MajorityCheck {
         });
     }
 
-    private void await(long newIndex, Consumer<Status> judge) {
+    private void await(long newIndex, Consumer<Status> check) {
         index = newIndex;
-        untilNanos = local.clock().nanoTime() + Math.min(patienceNanos, usableNanos());
+        waitDeadlineNanos = local.clock().nanoTime() + Math.min(maxWaitNanos, usableNanos());
         pollNanos = FIRST_POLL_NANOS;
-        look(judge);
+        poll(check);
     }
 
     /** Leaves time for the change itself, or for the refusal to reach the caller. */
@@ -125,11 +125,11 @@ final class MajorityCheck {
     }
 
     private long waitLeftNanos() {
-        return untilNanos - local.clock().nanoTime();
+        return waitDeadlineNanos - local.clock().nanoTime();
     }
 
-    private void look(Consumer<Status> judge) {
-        lastLook = waitLeftNanos() <= 0;
+    private void poll(Consumer<Status> check) {
+        lastPoll = waitLeftNanos() <= 0;
         local.node()
                 .status(
                         deadlineNanos,
@@ -139,16 +139,16 @@ final class MajorityCheck {
                                     if (raft.softState().leader() != raft.id()) {
                                         fail(local.notLeader(raft.softState().leader()));
                                     } else if (!raft.configuration().isEquivalentTo(change.before())) {
-                                        fail(waiting("the configuration has changed meanwhile"));
+                                        fail(retryable("the configuration has changed meanwhile"));
                                     } else {
-                                        // Leaves the node's loop.
-                                        local.timer().schedule(() -> judge.accept(raft), 0);
+                                        // Continue off the node's loop thread.
+                                        local.timer().schedule(() -> check.accept(raft), 0);
                                     }
                                 },
                                 this::fail));
     }
 
-    private void judgeCommitIndex(Status status) {
+    private void checkCommitIndex(Status status) {
         List<Long> stored = stored(status, index);
         String refusal = refusal(stored, status);
         if (refusal == null) {
@@ -157,14 +157,14 @@ final class MajorityCheck {
                             local.clock().nanoTime() + usableNanos(),
                             Replies.of(this::barrierApplied, this::barrierFailed));
         } else {
-            waitOrRefuse(refusal, this::judgeCommitIndex);
+            waitOrRefuse(refusal, this::checkCommitIndex);
         }
     }
 
     private void barrierApplied(long barrierIndex) {
         asked.add(local.node().id());
         applied.add(local.node().id());
-        await(barrierIndex, this::judgeBarrier);
+        await(barrierIndex, this::checkBarrier);
     }
 
     private void barrierFailed(Failure failure) {
@@ -172,21 +172,21 @@ final class MajorityCheck {
             fail(failure);
             return;
         }
-        look(status -> {
+        poll(status -> {
             index = status.applied() + 1;
             List<Long> lagging = index <= status.hardState().commit()
                     ? List.of(status.id())
                     : VoterChange.without(change.before().voters(), stored(status, index));
             refuse(describe(lagging, status)
-                    + ", so the present voters cannot make a change: start or repair what lags");
+                    + ", so the current voters cannot make a change: start or repair each lagging member");
         });
     }
 
-    private void judgeBarrier(Status status) {
+    private void checkBarrier(Status status) {
         List<Long> stored = stored(status, index);
         stored.stream().filter(change.voters()::contains).forEach(this::askWhetherApplied);
         // Dropping only voters that store nothing cannot hurt, however slowly the others apply.
-        boolean dropsOnlyLagging = lastLook
+        boolean dropsOnlyLagging = lastPoll
                 && change.gaining().isEmpty()
                 && change.losing().stream().noneMatch(stored::contains);
         List<Long> proven = stored.stream()
@@ -197,7 +197,7 @@ final class MajorityCheck {
         if (refusal == null) {
             reply.done(proven);
         } else {
-            waitOrRefuse(refusal, this::judgeBarrier);
+            waitOrRefuse(refusal, this::checkBarrier);
         }
     }
 
@@ -216,8 +216,8 @@ final class MajorityCheck {
         }
         byte[] request = new ByteWriter().int64(index).int64(leftNanos).toByteArray();
         var unused = local.call(address, CallKind.AWAIT_APPLIED, request, Duration.ofNanos(leftNanos))
-                .whenComplete((answer, error) -> {
-                    // The first release and raftify refuse the question, and count by what they have stored.
+                .whenComplete((response, error) -> {
+                    // The first release and raftify refuse this call. For them, storing the barrier is enough.
                     if (error == null || Calls.failure(error, RawNode.NONE).certainty() == Failure.Certainty.NOT_DONE) {
                         applied.add(voter);
                     } else {
@@ -226,7 +226,7 @@ final class MajorityCheck {
                 });
     }
 
-    /** Why the members that keep up are not enough; null if they are. */
+    /** The reason to refuse the change, or null if enough members keep up. */
     private @Nullable String refusal(List<Long> keepingUp, Status status) {
         List<Long> proven = Stream.concat(keepingUp.stream(), joiners.stream().filter(exemptJoiners::contains))
                 .toList();
@@ -241,16 +241,16 @@ final class MajorityCheck {
                     ? null
                     : describe(lagging, status)
                             + ", and would be needed for a majority after the change: start or repair"
-                            + " what lags, or remove it first";
+                            + " each lagging member, or remove it first";
         }
         List<Long> members = VoterChange.without(lagging, change.newcomers());
         return members.isEmpty()
                 ? null
                 : describe(members, status) + ", and " + WAITS_FOR_OTHERS
-                        + ": start or repair what lags, or remove it if it does not come back";
+                        + ": start or repair each lagging member, or remove it if it does not come back";
     }
 
-    /** Names no index, so that the text stays the same while the reason does. */
+    /** Describes the lagging members. Omits indexes, so that the text changes only when the reason does. */
     private String describe(List<Long> lagging, Status status) {
         List<Long> stored = stored(status, index);
         return lagging.stream()
@@ -260,29 +260,29 @@ final class MajorityCheck {
                 .collect(Collectors.joining(", "));
     }
 
-    private void waitOrRefuse(String refusal, Consumer<Status> judge) {
-        if (lastLook) {
+    private void waitOrRefuse(String refusal, Consumer<Status> check) {
+        if (lastPoll) {
             refuse(refusal);
             return;
         }
         long delayNanos = Math.max(0, Math.min(pollNanos, waitLeftNanos()));
         pollNanos = Math.min(2 * pollNanos, MAX_POLL_NANOS);
-        local.timer().schedule(() -> look(judge), delayNanos);
+        local.timer().schedule(() -> poll(check), delayNanos);
     }
 
     /**
-     * A try that is too short would blame healthy members, or time out with an unknown outcome. So the last refusal has a
-     * kind that callers of all versions report as refused and worth a retry, and do not repeat by themselves.
+     * Refuses the change. A retry with little time left would blame healthy members or end with an unknown outcome. So
+     * the last refusal has a kind that callers of all versions report as retryable, but do not retry themselves.
      */
     private void refuse(String text) {
-        boolean last = deadlineNanos - local.clock().nanoTime() < patienceNanos / 2;
-        reply.failed(last ? new Failure(Failure.Kind.REFUSED_TRANSFER, RawNode.NONE, text) : waiting(text));
+        boolean last = deadlineNanos - local.clock().nanoTime() < maxWaitNanos / 2;
+        reply.failed(last ? new Failure(Failure.Kind.REFUSED_TRANSFER, RawNode.NONE, text) : retryable(text));
     }
 
     private void fail(Failure failure) {
         reply.failed(
                 failure.certainty() == Failure.Certainty.UNKNOWN
-                        ? waiting(
+                        ? retryable(
                                 "the change was not proposed, since the voters could not be checked: " + failure.text())
                         : failure);
     }

@@ -12,58 +12,58 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * How a member finds its place among the others, beside the consensus that all dialects share: with which members its log
- * begins, how it joins, how addresses become known, and when it believes that it was removed. One object a start.
+ * The dialect-specific parts of membership: the initial members, joining, learning addresses and detecting removal.
+ * Each start of a member creates one instance.
  */
 public interface MembershipProtocol {
     /**
-     * The members before the first entry.
+     * The membership before the first entry.
      *
-     * @throws StartException if this member could not take part at its address
+     * @throws StartException if the dialect does not support this member's address
      */
     Membership firstMembership(ClusterFile file) throws StartException;
 
-    /** Tells whether the other first members must confirm that this member's id is new before it may vote. */
+    /** Whether the other initial members must confirm that this member's id is new before it may vote. */
     boolean needsConfirmation(ClusterFile file);
 
-    /** Sets what the core and the node do differently in this dialect. */
+    /** Applies this dialect's settings for the core and the node. */
     void configure(NodeConfig.Builder config, ClusterFile file);
 
     /**
-     * Has the cluster add this member.
+     * Asks the cluster to add this member.
      *
-     * @param addresses where other members listen
-     * @return done when the leader says that it is added; a {@link StartException} if it is not
+     * @param addresses the addresses of other members
+     * @return a future that completes when the leader acknowledges the join, or fails with a {@link StartException}
      */
     CompletableFuture<Done> join(ClusterFile file, List<String> addresses, long deadlineNanos) throws StorageException;
 
-    /** Done when a member that has joined votes, or has caught up and waits for other members to recover. */
+    /** Completes when a joiner is promoted, or has caught up and waits for other members to recover. */
     CompletableFuture<Done> promoted();
 
-    /** What this member waits for, if it has joined to vote and does not vote yet. */
+    /** The reason why this member's promotion is pending, if it is. */
     List<String> warnings();
 
-    /** Begins what this member does all the time, now that its node runs. */
+    /** Starts background tasks, once the node is running. */
     default void start() {}
 
-    /** Takes notice of a new leader. The worker's. */
+    /** Called on the worker thread when the leader changes. */
     default void leaderChanged() {}
 
-    /** Takes notice of a change that was applied. The applier's. */
+    /** Called on the applier thread after a membership change. */
     default void membershipChanged() {}
 
-    /** Has the leader record where this member listens, if the log says something else. The worker's. */
+    /** Asks the leader to record this member's address if it differs from the log. Called on the worker thread. */
     default void announce() {}
 
-    /** Takes notice of the log's word that this member was removed. The worker's. */
+    /** Called on the worker thread after this member's removal was applied. */
     void removalApplied();
 
-    /** The cluster file with what this dialect's log does not keep. */
+    /** Returns the cluster file, extended by the state that this dialect's log does not store. */
     default ClusterFile remember(ClusterFile file, MemberTable table) {
         return file;
     }
 
-    /** Takes an operator's or another node's word for where members listen; false where only the log counts. */
+    /** Accepts addresses from an operator or another node; returns false if only the log may supply them. */
     default boolean learn(Map<Long, String> addresses) {
         return false;
     }

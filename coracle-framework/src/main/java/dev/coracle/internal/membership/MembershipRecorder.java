@@ -18,7 +18,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /** Writes the applied membership to the cluster file, so that a restarted member finds the others. */
 public final class MembershipRecorder {
-
     private final NodeSlot node;
     private final Replica<?, ?> replica;
     private final DataDirectory directory;
@@ -29,7 +28,6 @@ public final class MembershipRecorder {
 
     private final AtomicBoolean persisting = new AtomicBoolean();
 
-    /** Done when this member's own log says that it is one, and the directory too. */
     private final CompletableFuture<Done> membershipApplied = new CompletableFuture<>();
 
     public MembershipRecorder(
@@ -49,14 +47,14 @@ public final class MembershipRecorder {
         this.timing = timing;
     }
 
-    /** Done when this member's own log says that it is one. */
+    /** Completes when both the local log and the cluster file record this node as a member. */
     public CompletableFuture<Done> membershipApplied() {
         return membershipApplied;
     }
 
-    /** Has the directory remember the members as they are now. */
+    /** Schedules a write of the current membership. */
     public void persistSoon(MembershipProtocol protocol) {
-        // Coalesced: what is written is the newest state, so one pass after the last change is enough.
+        // Coalesced: each write uses the latest state, so one after the last change is enough.
         if (persisting.compareAndSet(false, true)) {
             worker.execute(() -> persist(protocol));
         }
@@ -65,12 +63,12 @@ public final class MembershipRecorder {
     private void persist(MembershipProtocol protocol) {
         long id = node.id();
         persisting.set(false);
-        // Asked before the members are: what they are after the replay counts.
+        // Read before the table, so that true means that the table includes the whole replay.
         boolean replayed = node.hasReplayed();
         MemberTable table = replica.membership().table();
         try {
             if (table.removed().contains(id) && !replayed) {
-                // The log may take this member in again further on, after StoppedMember.beginNewCluster.
+                // A later entry may add this member again, after StoppedMember.beginNewCluster.
                 worker.schedule(() -> persistSoon(protocol), timing.electionNanos());
                 return;
             }

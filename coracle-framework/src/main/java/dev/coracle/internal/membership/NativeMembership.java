@@ -16,7 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Our own: the log says who is a member, with which directory, and where it listens. */
+/** The native membership protocol: the log records each member's id, incarnation and address. */
 public final class NativeMembership implements MembershipProtocol {
     private final Replica<?, ?> replica;
     private final DataDirectory directory;
@@ -55,7 +55,6 @@ public final class NativeMembership implements MembershipProtocol {
 
     @Override
     public void configure(NodeConfig.Builder config, ClusterFile file) {
-
         config.bootstrap(bootstrap(file))
                 .shareCommit(true)
                 .heartbeatNotes(new HashCheck(replica.hash(), file::id, replica::membership));
@@ -67,7 +66,7 @@ public final class NativeMembership implements MembershipProtocol {
         for (boolean learner : new boolean[] {false, true}) {
             for (Member first : file.firstMembers()) {
                 if ((first.role() == Member.Role.LEARNER) == learner) {
-                    // All first members must write the same entry, and none knows the others' directories.
+                    // All initial members must write the same entry, and none knows the others' incarnations.
                     MemberTable.Known known = alone
                             ? new MemberTable.Known(file.address(), file.incarnation())
                             : new MemberTable.Known(first.address(), 0);
@@ -81,7 +80,7 @@ public final class NativeMembership implements MembershipProtocol {
     @Override
     public CompletableFuture<Done> join(ClusterFile file, List<String> addresses, long deadlineNanos)
             throws StorageException {
-        // Before the cluster hears of it: no crash must leave a learner that was to vote and has forgotten it.
+        // Persist this first, or a crash could leave a learner that never requests its promotion.
         directory.setAwaitsVote(!learner);
         return announcer.relay(new JoinTask(file.id(), file.address(), file.incarnation()), addresses, deadlineNanos);
     }

@@ -27,9 +27,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes a member that has joined to vote a voter. It joins as a learner, which costs the cluster no majority, and asks the
- * leader for its vote when it has caught up: again and again, also after a restart and under other leaders, until its own
- * log says that it votes. The directory remembers that until then.
+ * Promotes a joiner to voter. It joins as a learner, which does not affect the quorum, and requests promotion once it
+ * has caught up. It retries until its own log shows it as a voter, across leader changes and restarts: the pending
+ * promotion is stored in the directory.
  */
 public final class Promotion {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
@@ -41,10 +41,10 @@ public final class Promotion {
     private final World.Worker worker;
     private final Timing timing;
     private final DataDirectory directory;
-    private final AtomicBoolean asking = new AtomicBoolean();
+    private final AtomicBoolean requestPending = new AtomicBoolean();
     private final CompletableFuture<Done> promoted = new CompletableFuture<>();
 
-    /** How long this member is a learner before it asks. */
+    /** The delay between becoming a learner and the first request. */
     private final long delayNanos;
 
     /** Why the last request failed. Written by the worker. */
@@ -69,12 +69,12 @@ public final class Promotion {
         this.delayNanos = delayNanos;
     }
 
-    /** Done when this member's own log says that it votes, or the leader says that only other members hold that up. */
+    /** Completes when the promotion is applied locally, or the leader reports that only other members delay it. */
     public CompletableFuture<Done> promoted() {
         return promoted;
     }
 
-    /** What this member's vote waits for; empty if it awaits none. */
+    /** The reason why the promotion is pending; empty if it is not. */
     public List<String> warnings() {
         return isWaiting() ? List.of(warning()) : List.of();
     }
@@ -87,19 +87,19 @@ public final class Promotion {
         return replica.membership().configuration().learners().contains(node.id()) && directory.awaitsVote();
     }
 
-    /** Takes notice of the members as they are now. The applier's. */
+    /** Called on the applier thread after a membership change. */
     public void membershipChanged(ConfState configuration) {
         if (!directory.awaitsVote()) {
             return;
         }
         if (configuration.voters().contains(node.id())) {
-            worker.execute(this::end);
+            worker.execute(this::finish);
         } else {
-            worker.schedule(this::ask, delayNanos);
+            worker.schedule(this::catchUp, delayNanos);
         }
     }
 
-    private void end() {
+    private void finish() {
         try {
             directory.setAwaitsVote(false);
             promoted.complete(Done.DONE);
@@ -108,13 +108,13 @@ public final class Promotion {
         }
     }
 
-    private void ask() {
+    private void catchUp() {
         RaftNode running = node.get();
         if (running == null || node.hasStopped() || !isWaiting()) {
             return;
         }
-        if (asking.compareAndSet(false, true)) {
-            // A linearizable read is answered when this member has applied all that the leader had committed.
+        if (requestPending.compareAndSet(false, true)) {
+            // A linearizable read completes once this member has applied everything that the leader had committed.
             running.read(timing.requestDeadlineNanos(), new Reply<>() {
                 @Override
                 public void done(Long index) {
@@ -123,7 +123,7 @@ public final class Promotion {
 
                 @Override
                 public void failed(Failure failure) {
-                    askAgain(failure);
+                    retryLater(failure);
                 }
             });
         }
@@ -136,29 +136,29 @@ public final class Promotion {
         new Attempt<>(route, task, timing.requestDeadlineNanos(), new Reply<>() {
                     @Override
                     public void done(List<Long> ids) {
-                        asking.set(false);
+                        requestPending.set(false);
                     }
 
                     @Override
                     public void failed(Failure failure) {
-                        askAgain(failure);
+                        retryLater(failure);
                     }
                 })
                 .begin();
     }
 
-    private void askAgain(Failure failure) {
+    private void retryLater(Failure failure) {
         worker.execute(() -> {
-            asking.set(false);
-            boolean news = !Contacts.withoutSilence(failure.text()).equals(Contacts.withoutSilence(reason));
+            requestPending.set(false);
+            boolean changed = !Contacts.withoutSilence(failure.text()).equals(Contacts.withoutSilence(reason));
             reason = failure.text();
-            if (news && isWaiting() && !node.hasStopped()) {
+            if (changed && isWaiting() && !node.hasStopped()) {
                 LOG.warn("{}", warning());
             }
             if (reason.contains(MajorityCheck.WAITS_FOR_OTHERS)) {
                 promoted.complete(Done.DONE);
             }
-            worker.schedule(this::ask, timing.electionNanos());
+            worker.schedule(this::catchUp, timing.electionNanos());
         });
     }
 }

@@ -20,36 +20,36 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One change of members on the leader, whoever asked for it. The voters change in one step, after a {@link MajorityCheck}.
- * Up to two more steps keep the majority safe:
+ * Runs one membership change on the leader. The voters change in one step, after a {@link MajorityCheck}. Up to two
+ * more steps protect the majority:
  *
  * <ul>
- *   <li>Before it, a new voter that the majority depends on is added as a learner, so that it can store the log.
- *   <li>A removed voter ends as soon as it hears of its removal. If the leader is lost then, members that have not heard
- *       of it still count votes by the old configuration. Where they would need that voter, it is demoted first: a learner
- *       still grants votes and shares its commit index. Its removal commits only when a majority of the new voters knows
- *       that the demotion is committed.
+ *   <li>A new voter that the majority depends on is first added as a learner, so that it can store the log.
+ *   <li>A removed voter stops as soon as it learns of its removal. If the leader then fails, members that have not
+ *       learned of it still count votes by the old configuration. If they would need that voter, it is demoted first:
+ *       a learner still grants votes and shares its commit index. Its removal commits only when a majority of the new
+ *       voters knows that the demotion is committed.
  * </ul>
  *
- * <p>The steps run one after the other, on several threads.
+ * <p>The steps run sequentially, on several threads.
  */
 final class Reconfiguration {
-    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final long RETRY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-    /** How long the members have to prove that they need no newcomer. raftify gives a whole change two seconds. */
+    /** The timeout for proving a majority without the newcomers. raftify allows two seconds for a whole change. */
     private static final long QUICK_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * What is to change.
+     * The requested change.
      *
-     * @param news the addresses and incarnations that the change records, by id
+     * @param updates the addresses and incarnations that the change records, by id
      */
     record Goal(
             List<ConfChangeSingle> changes,
-            Map<Long, MemberTable.Known> news,
+            Map<Long, MemberTable.Known> updates,
             ConfChangeTransition transition,
             MajorityCheck.Need need) {
-        /** An operator's change of present members. */
+        /** An operator's change to existing members. */
         static Goal of(List<ConfChangeSingle> changes) {
             return new Goal(changes, Map.of(), ConfChangeTransition.AUTO, MajorityCheck.Need.MAJORITY);
         }
@@ -60,7 +60,7 @@ final class Reconfiguration {
     private final long deadlineNanos;
     private final Reply<Done> reply;
 
-    /** The configuration after the last step; null before the first. Once it is set, every failure is uncertain. */
+    /** The configuration after the last step, or null. Once it is set, every failure has an unknown outcome. */
     private @Nullable ConfState reached;
 
     /** The new voters that were added as learners first. */
@@ -73,14 +73,14 @@ final class Reconfiguration {
         this.reply = reply;
     }
 
-    /** Takes the next step. It is proposed only if the configuration is still {@code now}. */
-    void advance(ConfState now) {
-        VoterChange change = VoterChange.of(now, goal.changes());
-        Failure obstacle = obstacle(change);
-        if (obstacle != null) {
-            fail(obstacle);
+    /** Takes the next step. It is proposed only if the configuration is still {@code current}. */
+    void advance(ConfState current) {
+        VoterChange change = VoterChange.of(current, goal.changes());
+        Failure refusal = refusal(change);
+        if (refusal != null) {
+            fail(refusal);
         } else if (change.gaining().isEmpty() && change.losing().isEmpty()) {
-            finish(now);
+            finish(current);
         } else if (change.newcomers().isEmpty() || goal.need() == MajorityCheck.Need.ALL) {
             check(change, deadlineNanos, Replies.of(proven -> changeVoters(change), this::fail));
         } else if (change.hasMajority(VoterChange.without(change.voters(), change.newcomers()))) {
@@ -94,12 +94,12 @@ final class Reconfiguration {
         }
     }
 
-    /** For a change that takes the leader's vote: if it is safe, hands over to a voter that stays and keeps up. */
-    void leaveToSuccessor(ConfState now) {
-        VoterChange change = VoterChange.of(now, goal.changes());
-        Failure obstacle = obstacle(change);
-        if (obstacle != null) {
-            fail(obstacle);
+    /** Hands over to a remaining voter that keeps up, if the change that demotes or removes the leader is safe. */
+    void leaveToSuccessor(ConfState current) {
+        VoterChange change = VoterChange.of(current, goal.changes());
+        Failure refusal = refusal(change);
+        if (refusal != null) {
+            fail(refusal);
             return;
         }
         check(
@@ -110,9 +110,9 @@ final class Reconfiguration {
                         proven -> local.handOver(VoterChange.without(proven, change.gaining()), deadlineNanos, reply)));
     }
 
-    private @Nullable Failure obstacle(VoterChange change) {
+    private @Nullable Failure refusal(VoterChange change) {
         if (change.before().isJoint()) {
-            return MajorityCheck.waiting("the configuration is joint and must be left first");
+            return MajorityCheck.retryable("the configuration is joint and must be left first");
         }
         if (change.voters().isEmpty()) {
             return Replies.refused("no voter would be left, and without one there is no cluster");
@@ -121,24 +121,25 @@ final class Reconfiguration {
         int voters = change.before().voters().size();
         if (removed > 1 && 2 * removed >= voters && local.rules().waitsForSilentVoters()) {
             return Replies.refused("changes: " + removed + " of " + voters
-                    + " voters would go at once, which is half of them or more; remove them one after the other");
+                    + " voters would be removed at once, which is half of them or more;"
+                    + " remove them one after the other");
         }
         return null;
     }
 
     private long removedVoters(VoterChange change) {
-        return each(ConfChangeType.REMOVE_NODE, change.losing())
+        return changesOf(ConfChangeType.REMOVE_NODE, change.losing())
                 .filter(goal.changes()::contains)
                 .count();
     }
 
-    private void check(VoterChange change, long untilNanos, Reply<List<Long>> proven) {
-        new MajorityCheck(local, change, goal.need(), joiners, untilNanos, proven).begin();
+    private void check(VoterChange change, long checkDeadlineNanos, Reply<List<Long>> proven) {
+        new MajorityCheck(local, change, goal.need(), joiners, checkDeadlineNanos, proven).begin();
     }
 
     private void addAsLearners(VoterChange change) {
         joiners = change.newcomers();
-        prepare(each(ConfChangeType.ADD_LEARNER_NODE, joiners), change.before());
+        prepare(changesOf(ConfChangeType.ADD_LEARNER_NODE, joiners), change.before());
     }
 
     private void changeVoters(VoterChange change) {
@@ -147,21 +148,21 @@ final class Reconfiguration {
         } else {
             prepare(
                     Stream.concat(
-                            each(ConfChangeType.ADD_NODE, change.gaining()),
-                            each(ConfChangeType.ADD_LEARNER_NODE, change.losing())),
+                            changesOf(ConfChangeType.ADD_NODE, change.gaining()),
+                            changesOf(ConfChangeType.ADD_LEARNER_NODE, change.losing())),
                     change.before());
         }
     }
 
-    private static Stream<ConfChangeSingle> each(ConfChangeType type, List<Long> ids) {
+    private static Stream<ConfChangeSingle> changesOf(ConfChangeType type, List<Long> ids) {
         return ids.stream().map(id -> new ConfChangeSingle(type, id));
     }
 
-    private void prepare(Stream<ConfChangeSingle> changes, ConfState now) {
+    private void prepare(Stream<ConfChangeSingle> changes, ConfState current) {
         submit(
                 changes.toList(),
                 ConfChangeTransition.AUTO,
-                now,
+                current,
                 Replies.of(
                         next -> {
                             reached = next;
@@ -175,7 +176,7 @@ final class Reconfiguration {
         local.withMembership(deadlineNanos, Replies.<Done>of(reply::done, this::fail), members -> {
             for (ConfChangeSingle change : goal.changes()) {
                 long id = change.nodeId();
-                MemberTable.Known added = goal.news().get(id);
+                MemberTable.Known added = goal.updates().get(id);
                 if (role(last, id) != role(members.configuration(), id)
                         || (added != null && local.rules().additionFault(id, added.address(), members) != null)) {
                     fail(Replies.refused("another request has changed " + Ids.nameOf(id) + " meanwhile"));
@@ -186,7 +187,7 @@ final class Reconfiguration {
         });
     }
 
-    /** The type of change that gives a node the role that it has, or will have when a joint configuration is left. */
+    /** A node's role, expressed as a change type. In a joint configuration, its role after leaving it. */
     private static ConfChangeType role(ConfState configuration, long id) {
         if (configuration.voters().contains(id)) {
             return ConfChangeType.ADD_NODE;
@@ -197,18 +198,18 @@ final class Reconfiguration {
                 : ConfChangeType.REMOVE_NODE;
     }
 
-    private void finish(ConfState now) {
-        // Leaves out the members that earlier steps have dealt with.
-        List<Long> open = goal.changes().stream()
-                .filter(change -> reached == null || change.type() != role(now, change.nodeId()))
+    private void finish(ConfState current) {
+        // Skip the members that earlier steps have already changed.
+        List<Long> remaining = goal.changes().stream()
+                .filter(change -> reached == null || change.type() != role(current, change.nodeId()))
                 .map(ConfChangeSingle::nodeId)
                 .toList();
         submit(
                 goal.changes().stream()
-                        .filter(change -> open.contains(change.nodeId()))
+                        .filter(change -> remaining.contains(change.nodeId()))
                         .toList(),
                 goal.transition(),
-                now,
+                current,
                 Replies.of(next -> reply.done(Done.DONE), this::fail));
     }
 
@@ -233,7 +234,7 @@ final class Reconfiguration {
     private MemberTable.Known known(long id) {
         Map<Long, MemberTable.Known> members =
                 local.replica().membership().table().members();
-        return goal.news().getOrDefault(id, members.getOrDefault(id, MemberTable.Known.NOTHING));
+        return goal.updates().getOrDefault(id, members.getOrDefault(id, MemberTable.Known.NOTHING));
     }
 
     private void fail(Failure failure) {
@@ -241,8 +242,8 @@ final class Reconfiguration {
         if (last == null) {
             reply.failed(failure);
         } else if (failure.kind() == Failure.Kind.CHANGE_PENDING
-                && deadlineNanos - local.clock().nanoTime() > PAUSE_NANOS) {
-            local.timer().schedule(() -> resume(last), PAUSE_NANOS);
+                && deadlineNanos - local.clock().nanoTime() > RETRY_DELAY_NANOS) {
+            local.timer().schedule(() -> resume(last), RETRY_DELAY_NANOS);
         } else {
             reply.failed(new Failure(
                     Failure.Kind.UNKNOWN,

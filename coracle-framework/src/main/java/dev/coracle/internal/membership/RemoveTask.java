@@ -15,7 +15,7 @@ import dev.coracle.raft.ConfChangeType;
 import dev.coracle.raft.ConfState;
 import java.util.List;
 
-/** Removes a member. A leader that is to be removed hands leadership over, and leaves the rest to its successor. */
+/** Removes a member. If that is the leader, it transfers leadership and its successor removes it. */
 public record RemoveTask(long id) implements VoidTask {
     @Override
     public int kind() {
@@ -42,10 +42,10 @@ public record RemoveTask(long id) implements VoidTask {
     public void perform(TaskContext local, long deadlineNanos, Reply<Done> reply) {
         local.withMembership(deadlineNanos, reply, members -> {
             ConfState configuration = members.configuration();
-            boolean last = configuration.voters().stream().allMatch(voter -> voter == id);
+            boolean lastVoter = configuration.voters().stream().allMatch(voter -> voter == id);
             if (!configuration.contains(id)) {
                 reply.done(Done.DONE);
-            } else if (last) {
+            } else if (lastVoter) {
                 reply.failed(Replies.refused(Ids.nameOf(id) + " is the last voter, without which there is no cluster;"
                         + " close it instead"));
             } else {

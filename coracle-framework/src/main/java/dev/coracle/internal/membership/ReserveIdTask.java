@@ -12,7 +12,7 @@ import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.Reply;
 import java.util.SortedMap;
 
-/** Gives an id away. */
+/** Reserves an id for a joining node, and returns its ticket. */
 public record ReserveIdTask(String clusterName, String address, long incarnation) implements LeaderTask<Ticket> {
     @Override
     public int kind() {
@@ -21,7 +21,7 @@ public record ReserveIdTask(String clusterName, String address, long incarnation
 
     @Override
     public boolean isIdempotent() {
-        return true; // An id that nobody takes is no loss.
+        return true; // An unused id is harmless.
     }
 
     @Override

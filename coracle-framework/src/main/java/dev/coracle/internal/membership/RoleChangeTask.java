@@ -22,15 +22,15 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Promotes, demotes and removes members, by one {@link Reconfiguration}. A leader that is to vote no more hands
- * leadership over, and leaves the rest to its successor.
+ * Promotes, demotes and removes members in one {@link Reconfiguration}. A leader that would lose its vote transfers
+ * leadership, and its successor makes the change.
  *
- * @param changes each of another member
- * @param expected the members to which the changes apply; null for any
+ * @param changes at most one per member
+ * @param expected the membership required before the change; null for any
  */
 public record RoleChangeTask(
         List<ConfChangeSingle> changes, @Nullable Expected expected) implements VoidTask {
-    /** Who votes and who learns in a configuration that is not joint. */
+    /** The voters and learners of a configuration that is not joint. */
     public record Expected(SortedSet<Long> voters, SortedSet<Long> learners) {
         public static Expected of(Collection<Member> members) {
             SortedSet<Long> voters = sorted(List.of());
@@ -76,7 +76,7 @@ public record RoleChangeTask(
         return CallKind.CHANGE_ROLES;
     }
 
-    /** What was done already is left out; but the members are not those expected then. */
+    /** A retry skips completed changes, but would no longer find the expected membership. */
     @Override
     public boolean isIdempotent() {
         return expected == null;
@@ -108,41 +108,41 @@ public record RoleChangeTask(
         local.withMembership(deadlineNanos, reply, members -> perform(members, local, deadlineNanos, reply));
     }
 
-    /** The same on a leader that has just read its members. */
+    /** Performs the task with a membership that the leader has just read. */
     void perform(Membership members, TaskContext local, long deadlineNanos, Reply<Done> reply) {
-        ConfState now = members.configuration();
-        List<ConfChangeSingle> open =
-                changes.stream().filter(change -> !isDone(change, now)).toList();
-        Reconfiguration steps = new Reconfiguration(local, Reconfiguration.Goal.of(open), deadlineNanos, reply);
-        String refusal = refusal(members, open);
+        ConfState current = members.configuration();
+        List<ConfChangeSingle> remaining =
+                changes.stream().filter(change -> !isDone(change, current)).toList();
+        Reconfiguration steps = new Reconfiguration(local, Reconfiguration.Goal.of(remaining), deadlineNanos, reply);
+        String refusal = refusal(members, remaining);
         if (refusal != null) {
             reply.failed(Replies.refused(refusal));
-        } else if (open.isEmpty()) {
+        } else if (remaining.isEmpty()) {
             reply.done(Done.DONE);
-        } else if (open.stream()
+        } else if (remaining.stream()
                 .anyMatch(change -> change.nodeId() == local.node().id())) {
-            steps.leaveToSuccessor(now);
+            steps.leaveToSuccessor(current);
         } else {
-            steps.advance(now);
+            steps.advance(current);
         }
     }
 
-    private static boolean isDone(ConfChangeSingle change, ConfState now) {
+    private static boolean isDone(ConfChangeSingle change, ConfState current) {
         return switch (change.type()) {
-            case ADD_NODE -> now.voters().contains(change.nodeId());
-            case ADD_LEARNER_NODE -> now.learners().contains(change.nodeId());
-            case REMOVE_NODE -> !now.contains(change.nodeId());
+            case ADD_NODE -> current.voters().contains(change.nodeId());
+            case ADD_LEARNER_NODE -> current.learners().contains(change.nodeId());
+            case REMOVE_NODE -> !current.contains(change.nodeId());
             case UPDATE_NODE -> true;
         };
     }
 
-    private @Nullable String refusal(Membership members, List<ConfChangeSingle> open) {
-        ConfState now = members.configuration();
-        if (expected != null && !expected.isMetBy(now)) {
+    private @Nullable String refusal(Membership members, List<ConfChangeSingle> remaining) {
+        ConfState current = members.configuration();
+        if (expected != null && !expected.isMetBy(current)) {
             return "the members are " + members.text() + ", and not those that the change expects";
         }
-        for (ConfChangeSingle change : open) {
-            if (!now.contains(change.nodeId())) {
+        for (ConfChangeSingle change : remaining) {
+            if (!current.contains(change.nodeId())) {
                 return Ids.nameOf(change.nodeId()) + " is no member";
             }
         }

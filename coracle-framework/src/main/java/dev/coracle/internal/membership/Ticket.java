@@ -7,12 +7,12 @@ import dev.coracle.internal.bytes.ByteWriter;
 import java.util.SortedMap;
 
 /**
- * What a node needs to join.
+ * The information that a node needs to join.
  *
- * @param clusterId the cluster
- * @param id the id that is the node's from now on
- * @param leader who gave it
- * @param peers where the members listen, by id
+ * @param clusterId the cluster's id
+ * @param id the id reserved for the node
+ * @param leader the leader that issued the ticket
+ * @param peers the members' addresses, by id
  */
 public record Ticket(long clusterId, long id, long leader, SortedMap<Long, String> peers) {
     public void write(ByteWriter out) {

@@ -10,7 +10,7 @@ import dev.coracle.internal.request.VoidTask;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.Reply;
 
-/** Hands leadership to a voter. */
+/** Transfers leadership to a voter. */
 public record TransferTask(long target) implements VoidTask {
     @Override
     public int kind() {

@@ -8,10 +8,10 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * The effect of a change of members on the voters.
+ * The effect of a membership change on the voters.
  *
- * @param before the configuration that is changed
- * @param voters the voters afterwards, ascending
+ * @param before the configuration before the change
+ * @param voters the voters after the change, ascending
  */
 record VoterChange(ConfState before, List<Long> voters) {
     static VoterChange of(ConfState before, List<ConfChangeSingle> changes) {
@@ -47,17 +47,17 @@ record VoterChange(ConfState before, List<Long> voters) {
         return without(before.voters(), voters);
     }
 
-    /** Whether some nodes include a majority of the new voters. */
+    /** Whether the ids include a majority of the new voters. */
     boolean hasMajority(Collection<Long> ids) {
         return voters.stream().filter(ids::contains).count() > voters.size() / 2;
     }
 
-    /** Whether every majority of the new voters is also one of the old voters, as when one of an odd number goes. */
+    /** Whether every new majority is also an old one, as when one of an odd number of voters is removed. */
     boolean keepsOldMajority() {
         return voters.size() / 2 - gaining().size() >= before.voters().size() / 2;
     }
 
-    /** The ids of a list that are not among some others. */
+    /** The ids that are not in {@code others}. */
     static List<Long> without(List<Long> ids, Collection<Long> others) {
         return ids.stream().filter(id -> !others.contains(id)).toList();
     }

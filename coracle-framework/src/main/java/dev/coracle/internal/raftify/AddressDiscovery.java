@@ -18,7 +18,7 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Learns the addresses that a log of raft-rs's dialect does not hold, from other members or from an operator. */
+/** Learns member addresses that are missing from a raft-rs log, from other members or from an operator. */
 public final class AddressDiscovery {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
@@ -32,7 +32,7 @@ public final class AddressDiscovery {
     private final World.Worker worker;
     private final Timing timing;
 
-    private final AtomicBoolean asking = new AtomicBoolean();
+    private final AtomicBoolean querying = new AtomicBoolean();
 
     public AddressDiscovery(
             NodeSlot node,
@@ -55,10 +55,10 @@ public final class AddressDiscovery {
         this.timing = timing;
     }
 
-    /** Asks the others where members listen of whom only the id is known: they were added while this node was down. */
+    /** Asks the other members for missing addresses: those of members added while this node was down. */
     void askForAddresses(Consumer<Map<Long, String>> onFound) {
         List<String> others = view.otherAddresses();
-        if (node.hasStopped() || others.isEmpty() || !lacksAddresses() || !asking.compareAndSet(false, true)) {
+        if (node.hasStopped() || others.isEmpty() || !lacksAddresses() || !querying.compareAndSet(false, true)) {
             return;
         }
         var unused = RaftifyRounds.requestId(
@@ -68,14 +68,14 @@ public final class AddressDiscovery {
                         others,
                         directory.member().address(),
                         timing.requestDeadlineNanos())
-                .whenComplete((answer, error) -> {
-                    asking.set(false);
+                .whenComplete((response, error) -> {
+                    querying.set(false);
                     try {
-                        if (answer != null) {
-                            onFound.accept(RaftifyLeader.addresses(answer.peers()));
+                        if (response != null) {
+                            onFound.accept(RaftifyLeader.addresses(response.peers()));
                         }
                     } catch (CodecException e) {
-                        LOG.debug("an answer of raftify's cannot be read", e);
+                        LOG.debug("cannot decode a raftify response", e);
                     }
                     if (lacksAddresses()) {
                         worker.schedule(() -> askForAddresses(onFound), TimeUnit.SECONDS.toNanos(1));

@@ -35,26 +35,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * raftify's: entries and snapshots are the application's bytes alone. What the framework keeps in a native cluster's log
- * and snapshots is this node's own here: where members listen comes from tickets, from the contexts of configuration
- * changes and from what others are asked, and is kept in the directory; ids that were promised are in the leader's memory.
+ * raftify's log format: entries and snapshots contain only the application's bytes. Metadata that a native cluster
+ * replicates is local here. Addresses come from tickets, configuration changes and other members, and are stored in the
+ * data directory. Reserved ids exist only in the leader's memory.
  *
- * <p>The context of an entry is its proposer's sequence number. raftify counts from 0 and takes any entry with a number
- * that it waits for as its own, so ours begin at a random one above 2^32: no number of ours is ever another node's, and
- * an entry that comes back by way of another leader is known by it.
+ * <p>An entry's context is its proposer's sequence number. raftify counts from 0 and treats any entry with a pending
+ * number as its own. Coracle therefore starts at a random number above 2^32, which avoids collisions and lets a member
+ * recognize its entries when another node leads.
  */
 public final class RaftifyFormat implements LogFormat {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
     private static final long MIN_SEQUENCE = 1L << 32;
 
-    /** Leaves as many numbers above as anybody can use. */
+    /** Limits the first sequence number, so that the sequence cannot overflow. */
     private static final long SEQUENCE_MASK = (1L << 61) - 1;
 
-    private static final InetSocketAddress NOWHERE = SocketAddresses.parse("0.0.0.0:0");
+    private static final InetSocketAddress NO_ADDRESS = SocketAddresses.parse("0.0.0.0:0");
 
     private final AtomicLong sequence;
-    private final ConcurrentHashMap<Long, Reply<@Nullable Object>> awaited = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<Long, Reply<@Nullable Object>> pending = new ConcurrentHashMap<>();
     private final Map<Long, String> addresses = new ConcurrentSkipListMap<>(Long::compareUnsigned);
 
     public RaftifyFormat(long random) {
@@ -98,21 +98,21 @@ public final class RaftifyFormat implements LogFormat {
 
     // ---- entries that another leader appends for this node
 
-    /** Has a reply told what comes of the entry with a context, once it is applied here. */
+    /** Registers a reply for the result of the entry with this context, once it is applied locally. */
     void await(byte[] context, Reply<@Nullable Object> reply) {
-        awaited.put(sequenceOf(context), reply);
+        pending.put(sequenceOf(context), reply);
     }
 
-    /** Awaits an entry no more; false if it was applied. */
+    /** Unregisters a reply; returns false if it is no longer pending. */
     boolean forget(byte[] context) {
-        return awaited.remove(sequenceOf(context)) != null;
+        return pending.remove(sequenceOf(context)) != null;
     }
 
     @Override
-    @SuppressWarnings("NullAway") // It does not follow nullable type arguments.
+    @SuppressWarnings("NullAway") // NullAway does not track nullable type arguments.
     public void applied(byte @Nullable [] context, @Nullable Object result) {
-        if (context != null && context.length >= Long.BYTES && !awaited.isEmpty()) {
-            Reply<@Nullable Object> reply = awaited.remove(sequenceOf(context));
+        if (context != null && context.length >= Long.BYTES && !pending.isEmpty()) {
+            Reply<@Nullable Object> reply = pending.remove(sequenceOf(context));
             if (result instanceof Failure refusal && reply != null) {
                 reply.failed(refusal);
             } else if (reply != null) {
@@ -123,73 +123,73 @@ public final class RaftifyFormat implements LogFormat {
 
     private static long sequenceOf(byte[] context) {
         try {
-            // raftify ignores what is longer, too.
+            // raftify also ignores trailing bytes.
             return Bincode.decodeU64(Arrays.copyOf(context, Long.BYTES));
         } catch (CodecException e) {
-            throw new IllegalStateException("eight bytes are a number", e);
+            throw new IllegalStateException("cannot decode an 8-byte sequence number", e);
         }
     }
 
     // ---- members
 
-    /** Notes where members listen. What the log says later counts more. */
+    /** Records member addresses. Addresses in later log entries take precedence. */
     void learn(Map<Long, String> found) {
         addresses.putAll(found);
     }
 
-    /** Where a member listens, as far as somebody said; null if nobody did. */
+    /** A member's address as learned outside the log, or null. */
     public @Nullable String addressOf(long id) {
         return addresses.get(id);
     }
 
-    /** What is known of the members that a configuration names. */
+    /** The member table for a configuration, with missing addresses filled in from the learned ones. */
     MemberTable table(ConfState configuration, MemberTable before) {
-        SortedMap<Long, MemberTable.Known> news = Ids.byId();
+        SortedMap<Long, MemberTable.Known> updates = Ids.byId();
         addresses.forEach((id, address) -> {
             MemberTable.Known known = before.member(id);
             if (known == null || known.address().isEmpty()) {
-                news.put(id, new MemberTable.Known(address, 0));
+                updates.put(id, new MemberTable.Known(address, 0));
             }
         });
-        return before.withConfiguration(configuration, news);
+        return before.withConfiguration(configuration, updates);
     }
 
     @Override
     public Bytes changeContext(List<MemberTable.Known> known) {
-        List<InetSocketAddress> each = new ArrayList<>();
+        List<InetSocketAddress> perChange = new ArrayList<>();
         for (MemberTable.Known member : known) {
-            // One for each change, or raftify's nodes end: removals, too, where nobody looks at it.
-            each.add(member.address().isEmpty() ? NOWHERE : SocketAddresses.parse(member.address()));
+            // raftify crashes unless every change has an address, even a removal, which does not use it.
+            perChange.add(member.address().isEmpty() ? NO_ADDRESS : SocketAddresses.parse(member.address()));
         }
-        return Bytes.of(Bincode.encodeAddresses(each));
+        return Bytes.of(Bincode.encodeAddresses(perChange));
     }
 
     @Override
     public SortedMap<Long, MemberTable.Known> news(ConfChangeV2 change) {
-        SortedMap<Long, MemberTable.Known> news = Ids.byId();
+        SortedMap<Long, MemberTable.Known> updates = Ids.byId();
         List<InetSocketAddress> found = List.of();
         if (!change.context().isEmpty()) {
             try {
                 found = Bincode.decodeAddresses(change.context().array());
             } catch (CodecException e) {
-                // It is in the log, and says nothing that members could not be asked for.
+                // Not fatal: the entry is already in the log, and other members can supply the addresses.
                 LOG.warn("the addresses of a configuration change cannot be read: {}", e.getMessage());
             }
         }
         for (int i = 0; i < Math.min(found.size(), change.changes().size()); i++) {
-            if (!found.get(i).equals(NOWHERE)) {
-                news.put(
+            if (!found.get(i).equals(NO_ADDRESS)) {
+                updates.put(
                         change.changes().get(i).nodeId(),
                         new MemberTable.Known(SocketAddresses.format(found.get(i)), 0));
             }
         }
-        for (var each : change.changes()) {
-            String told = addresses.get(each.nodeId());
-            if (told != null) {
-                news.putIfAbsent(each.nodeId(), new MemberTable.Known(told, 0));
+        for (var single : change.changes()) {
+            String learned = addresses.get(single.nodeId());
+            if (learned != null) {
+                updates.putIfAbsent(single.nodeId(), new MemberTable.Known(learned, 0));
             }
         }
-        return news;
+        return updates;
     }
 
     @Override

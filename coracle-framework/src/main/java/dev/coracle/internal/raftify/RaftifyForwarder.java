@@ -16,7 +16,6 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** Remembers which members run raftify, and forwards tasks to them when they lead. */
 public final class RaftifyForwarder implements ForeignLeaders {
-
     private final NodeSlot node;
     private final Replica<?, ?> replica;
     private final DataDirectory directory;
@@ -26,7 +25,7 @@ public final class RaftifyForwarder implements ForeignLeaders {
     private final RequestTimer timer;
     private final Timing timing;
 
-    /** The addresses at which raftify answered the last call. */
+    /** The addresses found to run raftify since the last leader change. */
     private final Set<String> addresses = ConcurrentHashMap.newKeySet();
 
     public RaftifyForwarder(

@@ -49,19 +49,18 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A leader that is a node of raftify, and what a member of ours can have it do. Its own answers say little, and some that
- * say success mean nothing; so what counts is what this member's own log says afterwards. What does not show there in
- * time is unknown.
+ * Performs tasks on a leader that runs raftify. Its responses carry little information and may falsely report success,
+ * so outcomes are confirmed in the local log. An outcome not confirmed by the deadline is unknown.
  *
- * <p>Commands are handed in as raft-rs forwards proposals, in a message, with a context of ours: the entry keeps it, and
- * gives what was applied for it back exactly. (raftify's {@code Propose} would put a number of the leader's there, which
- * it does not tell, and ends the leader's process while leadership is being handed over.)
+ * <p>Commands are sent as raft-rs's forwarded proposals, with a context chosen here. The entry keeps the context, which
+ * matches its result to the request. raftify's {@code Propose} call is unsuitable: it uses a sequence number that the
+ * leader does not reveal, and it crashes the leader during a leadership transfer.
  */
 final class RaftifyLeader {
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-    /** How long a transfer may take before it is asked for again: raft-rs gives it an election timeout. */
-    private static final long TRANSFER_NANOS = TimeUnit.SECONDS.toNanos(2);
+    /** The delay before a transfer is requested again. raft-rs abandons a transfer after an election timeout. */
+    private static final long TRANSFER_RETRY_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final NodeSlot node;
     private final Replica<?, ?> replica;
@@ -112,68 +111,37 @@ final class RaftifyLeader {
         } else if (task instanceof TransferTask request) {
             transfer(request.target(), deadlineNanos, (Reply<Done>) reply);
         } else {
-            reply.failed(Replies.refused("the leader is a node of raftify, which cannot do it"));
+            reply.failed(Replies.refused("the leader runs raftify, which does not support this request"));
         }
-    }
-
-    private Duration left(long deadlineNanos) {
-        return Duration.ofNanos(Math.max(1, deadlineNanos - timing.nanoTime()));
-    }
-
-    /** Does something with an answer, or fails as it means that there is none. */
-    private <A> void onAnswer(CompletableFuture<A> call, Reply<?> reply, Consumer<A> next) {
-        var unused = call.whenComplete((answer, error) -> {
-            if (error != null) {
-                reply.failed(Calls.failure(error, id));
-            } else {
-                next.accept(answer);
-            }
-        });
-    }
-
-    /** Goes on when something is so, and fails when the time is up. */
-    private void await(BooleanSupplier isSo, String what, long deadlineNanos, Reply<?> reply, Runnable next) {
-        if (isSo.getAsBoolean()) {
-            next.run();
-        } else if (node.hasStopped() || timing.nanoTime() - deadlineNanos >= 0) {
-            reply.failed(new Failure(Failure.Kind.UNKNOWN, id, "until now " + what + " is not in the log here"));
-        } else {
-            timer.schedule(() -> await(isSo, what, deadlineNanos, reply, next), POLL_NANOS);
-        }
-    }
-
-    private void awaitMembers(
-            Predicate<Membership> isSo, String what, long deadlineNanos, Reply<?> reply, Runnable next) {
-        await(() -> isSo.test(replica.membership()), what, deadlineNanos, reply, next);
     }
 
     // ---- commands
 
-    /** Replicates a command; done with what the state machine returned for it here. */
+    /** Replicates a command, and replies with the local state machine's result. */
     private void propose(byte[] data, long deadlineNanos, Reply<@Nullable Object> reply) {
         byte[] context = format.nextContext();
         Entry entry = new Entry(0, 0, EntryType.NORMAL, data, context);
         format.await(context, reply);
         timer.schedule(
-                () -> giveUp(
+                () -> failIfPending(
                         context,
                         reply,
                         new Failure(
                                 Failure.Kind.UNKNOWN,
                                 id,
-                                Ids.nameOf(id) + " was handed the command, and it is not in the log here until now")),
+                                Ids.nameOf(id) + " was sent the command, but it is not in the local log yet")),
                 Math.max(0, deadlineNanos - timing.nanoTime()));
-        var unused = client.sendMessage(new Message.Propose(node.id(), id, List.of(entry)), left(deadlineNanos))
-                .whenComplete((taken, error) -> {
+        var unused = client.sendMessage(new Message.Propose(node.id(), id, List.of(entry)), timeLeft(deadlineNanos))
+                .whenComplete((ack, error) -> {
                     Failure failure = error == null ? null : Calls.failure(error, id);
                     if (failure != null && failure.certainty() != Failure.Certainty.UNKNOWN) {
-                        giveUp(context, reply, failure);
+                        failIfPending(context, reply, failure);
                     }
                 });
     }
 
-    /** Tells that a command was not seen, unless the applier told its result. */
-    private void giveUp(byte[] context, Reply<@Nullable Object> reply, Failure failure) {
+    /** Fails a proposal, unless it has been completed already. */
+    private void failIfPending(byte[] context, Reply<@Nullable Object> reply, Failure failure) {
         if (format.forget(context)) {
             reply.failed(failure);
         }
@@ -183,24 +151,24 @@ final class RaftifyLeader {
 
     /** Gets an id for a node that wants to join. */
     private void reserve(String address, long deadlineNanos, Reply<Ticket> reply) {
-        onAnswer(client.requestId(new RequestIdArgs(address), left(deadlineNanos)), reply, answer -> {
-            if (answer.code() == ResultCode.OK && answer.error().isEmpty()) {
+        onResponse(client.requestId(new RequestIdArgs(address), timeLeft(deadlineNanos)), reply, response -> {
+            if (response.code() == ResultCode.OK && response.error().isEmpty()) {
                 try {
                     reply.done(new Ticket(
                             directory.member().clusterId(),
-                            answer.reservedId(),
-                            answer.leaderId(),
-                            addresses(answer.peers())));
+                            response.reservedId(),
+                            response.leaderId(),
+                            addresses(response.peers())));
                 } catch (CodecException e) {
                     reply.failed(Replies.refused("the leader's ticket cannot be read: " + e.getMessage()));
                 }
             } else {
-                reply.failed(Replies.refused("the leader gives no ticket: " + answer.error()));
+                reply.failed(Replies.refused("the leader refused to issue a ticket: " + response.error()));
             }
         });
     }
 
-    /** Where the members of an answer of raftify's listen. */
+    /** Decodes the member addresses in a raftify response. */
     static SortedMap<Long, String> addresses(Bytes peers) throws CodecException {
         SortedMap<Long, String> addresses = Ids.byId();
         Peers.decode(peers.array())
@@ -209,17 +177,17 @@ final class RaftifyLeader {
         return addresses;
     }
 
-    /** Changes members; done with the ids once this member's log has all of it. */
+    /** Changes the membership, and replies with the ids once all changes are applied locally. */
     private void change(
             List<String> addresses, List<ConfChangeSingle> changes, long deadlineNanos, Reply<List<Long>> reply) {
         ChangeConfigArgs args = new ChangeConfigArgs(addresses, changes);
-        onAnswer(client.changeConfig(args, left(deadlineNanos)), reply, answer -> {
-            Failure failure = failure(answer);
+        onResponse(client.changeConfig(args, timeLeft(deadlineNanos)), reply, response -> {
+            Failure failure = failure(response);
             if (failure != null) {
                 reply.failed(failure);
             } else {
                 awaitMembers(
-                        members -> isIn(members.configuration(), changes),
+                        members -> isApplied(members.configuration(), changes),
                         "the change",
                         deadlineNanos,
                         reply,
@@ -229,36 +197,36 @@ final class RaftifyLeader {
         });
     }
 
-    /** What an answer says went wrong; null for nothing. Its text comes first: the result may be a success beside it. */
-    private @Nullable Failure failure(ChangeConfigResponse answer) {
-        if (answer.error().isEmpty() && answer.resultType() == ChangeConfigResultType.SUCCESS) {
+    /** The failure in a response, or null. An error text counts even if the result type is {@code SUCCESS}. */
+    private @Nullable Failure failure(ChangeConfigResponse response) {
+        if (response.error().isEmpty() && response.resultType() == ChangeConfigResultType.SUCCESS) {
             return null;
         }
-        String text = "the leader says " + answer.resultType() + ": " + answer.error();
-        return switch (answer.resultType()) {
+        String text = "the leader replied " + response.resultType() + ": " + response.error();
+        return switch (response.resultType()) {
             case REJECTED -> Replies.refused(text);
             case WRONG_LEADER -> new Failure(Failure.Kind.NO_LEADER, id, text);
             case SUCCESS, TIMEOUT_ERROR, UNKNOWN_ERROR -> new Failure(Failure.Kind.UNKNOWN, id, text);
         };
     }
 
-    /** Tells whether a configuration has all of some changes. */
-    static boolean isIn(ConfState configuration, List<ConfChangeSingle> changes) {
+    /** Whether a configuration reflects all the changes. */
+    static boolean isApplied(ConfState configuration, List<ConfChangeSingle> changes) {
         for (ConfChangeSingle change : changes) {
             boolean learner = configuration.learners().contains(change.nodeId())
                     || configuration.learnersNext().contains(change.nodeId());
             boolean voter = configuration.voters().contains(change.nodeId());
-            boolean is = change.type() == ConfChangeType.ADD_NODE
+            boolean applied = change.type() == ConfChangeType.ADD_NODE
                     ? voter
                     : change.type() == ConfChangeType.REMOVE_NODE ? !voter && !learner : learner;
-            if (!is) {
+            if (!applied) {
                 return false;
             }
         }
         return true;
     }
 
-    /** Removes a member. A leader would end at once when it removes itself, so that another one has to lead before. */
+    /** Removes a member. A raftify leader exits as soon as it removes itself, so leadership is transferred first. */
     private void remove(long member, long deadlineNanos, Reply<Done> reply) {
         ConfState configuration = replica.membership().configuration();
         if (!configuration.contains(member)) {
@@ -273,7 +241,8 @@ final class RaftifyLeader {
             transfer(successor, deadlineNanos, new Reply<>() {
                 @Override
                 public void done(Done done) {
-                    reply.failed(new Failure(Failure.Kind.NOT_LEADER, successor, Ids.nameOf(id) + " led"));
+                    reply.failed(new Failure(
+                            Failure.Kind.NOT_LEADER, successor, Ids.nameOf(id) + " is no longer the leader"));
                 }
 
                 @Override
@@ -285,12 +254,12 @@ final class RaftifyLeader {
             String address = contacts.addressOf(member);
             List<ConfChangeSingle> changes = List.of(new ConfChangeSingle(ConfChangeType.REMOVE_NODE, member));
             ChangeConfigArgs args = new ChangeConfigArgs(List.of(address == null ? "0.0.0.0:0" : address), changes);
-            onAnswer(client.changeConfig(args, left(deadlineNanos)), reply, answer -> {
-                Failure failure = failure(answer);
+            onResponse(client.changeConfig(args, timeLeft(deadlineNanos)), reply, response -> {
+                Failure failure = failure(response);
                 if (failure != null) {
                     reply.failed(failure);
                 } else if (member == node.id()) {
-                    // Who is removed may never hear of it from the log.
+                    // A removed member may never see its removal in the log.
                     reply.done(Done.DONE);
                 } else {
                     awaitMembers(
@@ -304,16 +273,15 @@ final class RaftifyLeader {
         }
     }
 
-    /** Ends a joint configuration. */
     private void leaveJoint(long deadlineNanos, Reply<Done> reply) {
         if (!replica.membership().configuration().isJoint()) {
             reply.failed(Replies.refused("the configuration is not joint"));
             return;
         }
-        onAnswer(
-                client.leaveJoint(left(deadlineNanos)),
+        onResponse(
+                client.leaveJoint(timeLeft(deadlineNanos)),
                 reply,
-                answer -> awaitMembers(
+                response -> awaitMembers(
                         members -> !members.configuration().isJoint(),
                         "the end of the joint configuration",
                         deadlineNanos,
@@ -321,28 +289,28 @@ final class RaftifyLeader {
                         () -> reply.done(Done.DONE)));
     }
 
-    /** Hands leadership to a voter; done when it leads. */
+    /** Transfers leadership to a voter, and replies once it leads. */
     private void transfer(long target, long deadlineNanos, Reply<Done> reply) {
         if (target == id) {
             reply.done(Done.DONE);
         } else if (!replica.membership().configuration().voters().contains(target)) {
             reply.failed(Replies.refused("id: " + Long.toUnsignedString(target) + " is no voter"));
         } else {
-            askToTransfer(target, deadlineNanos, reply);
+            requestTransfer(target, deadlineNanos, reply);
         }
     }
 
-    /** Asks until it is so: the target may not have been ready, which nobody tells. */
-    private void askToTransfer(long target, long deadlineNanos, Reply<Done> reply) {
+    /** Repeats the request until the target leads: a transfer to a target that is not ready fails silently. */
+    private void requestTransfer(long target, long deadlineNanos, Reply<Done> reply) {
         Message request = new Message.TransferLeader(target, id, node.term());
-        long untilNanos = Math.min(deadlineNanos, timing.nanoTime() + TRANSFER_NANOS);
-        onAnswer(
-                client.sendMessage(request, left(deadlineNanos)),
+        long retryAtNanos = Math.min(deadlineNanos, timing.nanoTime() + TRANSFER_RETRY_NANOS);
+        onResponse(
+                client.sendMessage(request, timeLeft(deadlineNanos)),
                 reply,
-                taken -> awaitLeader(target, untilNanos, deadlineNanos, reply));
+                ack -> awaitLeader(target, retryAtNanos, deadlineNanos, reply));
     }
 
-    private void awaitLeader(long target, long untilNanos, long deadlineNanos, Reply<Done> reply) {
+    private void awaitLeader(long target, long retryAtNanos, long deadlineNanos, Reply<Done> reply) {
         long leader = node.leader();
         if (leader == target) {
             reply.done(Done.DONE);
@@ -350,13 +318,47 @@ final class RaftifyLeader {
             reply.failed(node.notRunning());
         } else if (timing.nanoTime() - deadlineNanos >= 0) {
             reply.failed(new Failure(
-                    Failure.Kind.REFUSED_TRANSFER, leader, Ids.nameOf(target) + " did not come to lead in time"));
-        } else if (timing.nanoTime() - untilNanos < 0) {
-            timer.schedule(() -> awaitLeader(target, untilNanos, deadlineNanos, reply), POLL_NANOS);
+                    Failure.Kind.REFUSED_TRANSFER, leader, Ids.nameOf(target) + " did not become leader in time"));
+        } else if (timing.nanoTime() - retryAtNanos < 0) {
+            timer.schedule(() -> awaitLeader(target, retryAtNanos, deadlineNanos, reply), POLL_NANOS);
         } else if (leader == id) {
-            askToTransfer(target, deadlineNanos, reply);
+            requestTransfer(target, deadlineNanos, reply);
         } else {
             reply.failed(new Failure(Failure.Kind.NOT_LEADER, leader, Ids.nameOf(id) + " does not lead any more"));
         }
+    }
+
+    // ---- helpers
+
+    private Duration timeLeft(long deadlineNanos) {
+        return Duration.ofNanos(Math.max(1, deadlineNanos - timing.nanoTime()));
+    }
+
+    /** Passes a call's response to {@code next}, or its failure to the reply. */
+    private <A> void onResponse(CompletableFuture<A> call, Reply<?> reply, Consumer<A> next) {
+        var unused = call.whenComplete((response, error) -> {
+            if (error != null) {
+                reply.failed(Calls.failure(error, id));
+            } else {
+                next.accept(response);
+            }
+        });
+    }
+
+    /** Runs {@code next} once the condition holds. Fails the reply at the deadline, or if the node stops. */
+    private void await(
+            BooleanSupplier condition, String description, long deadlineNanos, Reply<?> reply, Runnable next) {
+        if (condition.getAsBoolean()) {
+            next.run();
+        } else if (node.hasStopped() || timing.nanoTime() - deadlineNanos >= 0) {
+            reply.failed(new Failure(Failure.Kind.UNKNOWN, id, description + " is not in the local log yet"));
+        } else {
+            timer.schedule(() -> await(condition, description, deadlineNanos, reply, next), POLL_NANOS);
+        }
+    }
+
+    private void awaitMembers(
+            Predicate<Membership> condition, String description, long deadlineNanos, Reply<?> reply, Runnable next) {
+        await(() -> condition.test(replica.membership()), description, deadlineNanos, reply, next);
     }
 }

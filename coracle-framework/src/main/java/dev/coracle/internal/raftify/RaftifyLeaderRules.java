@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** The rules of a leader whose followers may run raftify: reserved ids are kept in memory only, and may be reused. */
+/** The rules of a leader whose followers may run raftify: ids are reserved in memory only, and may be reused. */
 public final class RaftifyLeaderRules implements LeaderRules {
     /** Guarded by this. */
     private long nextId;
@@ -24,7 +24,7 @@ public final class RaftifyLeaderRules implements LeaderRules {
         reply.done(reserve(local.replica().membership().table()));
     }
 
-    /** A member that asks again is told its id, as raftify does it. */
+    /** Gives an existing member its current id, as raftify does. */
     @Override
     public void ticketId(TaskContext local, String address, long incarnation, long deadlineNanos, Reply<Long> reply) {
         local.withMembership(deadlineNanos, reply, members -> {
@@ -45,19 +45,19 @@ public final class RaftifyLeaderRules implements LeaderRules {
         return id;
     }
 
-    /** Ids return: raftify gives that of a removed node away again. */
+    /** Accepts the id of a removed node, because raftify reuses ids. */
     @Override
     public @Nullable String additionFault(long id, String address, Membership members) {
-        String found = SocketAddresses.format(SocketAddresses.parse(address));
+        String normalized = SocketAddresses.format(SocketAddresses.parse(address));
         MemberTable.Known known = members.table().member(id);
-        // Two nodes that were given the same id, by two leaders of raftify or by one of them twice.
-        return known == null || known.address().isEmpty() || known.address().equals(found)
+        // Two nodes may have been given the same id, by one raftify leader or by two.
+        return known == null || known.address().isEmpty() || known.address().equals(normalized)
                 ? null
-                : Ids.nameOf(id) + " is a member at " + known.address() + ", and not at " + found
-                        + ": it has to be removed before, or the new node must ask for another id, with an empty directory";
+                : Ids.nameOf(id) + " is a member at " + known.address() + ", and not at " + normalized
+                        + ": remove it first, or start the new node with an empty directory to get another id";
     }
 
-    /** raftify's nodes give up joining at the first refusal, and answer no request of ours. */
+    /** raftify nodes give up joining at the first refusal, and do not answer Coracle's calls. */
     @Override
     public boolean waitsForSilentVoters() {
         return false;
@@ -65,13 +65,13 @@ public final class RaftifyLeaderRules implements LeaderRules {
 
     @Override
     public String whyNoSessions() {
-        return "a cluster of raft-rs's dialect has no sessions: its entries are the commands alone";
+        return "a cluster of raft-rs's dialect has no sessions: its entries contain only commands";
     }
 
     @Override
     public String whyNoIncarnations() {
-        return "in a cluster of raft-rs's dialect nodes have no incarnations, and their addresses are those with which they"
-                + " were added";
+        return "in a cluster of raft-rs's dialect nodes have no incarnations, "
+                + "and keep the addresses that they were added with";
     }
 
     /** True for a node that runs raftify, which does not know Coracle's calls. */

@@ -27,8 +27,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * raftify's: the log says who is a member, and little more. Addresses come from tickets, from the contexts of configuration
- * changes and from what other members answer, and some members are nodes of raftify itself.
+ * The membership protocol of clusters that may include raftify nodes. The log records little more than member ids.
+ * Addresses come from tickets, from the contexts of configuration changes and from other members.
  */
 public final class RaftifyMembership implements MembershipProtocol {
     private final NodeSlot node;
@@ -38,7 +38,7 @@ public final class RaftifyMembership implements MembershipProtocol {
     private final Departure departure;
     private final MembershipRecorder recorder;
     private final AddressDiscovery discovery;
-    private final RemovalDetector removalWatch;
+    private final RemovalDetector removalDetector;
     private final RaftifyForwarder forwarder;
     private final Caller caller;
     private final World.Worker worker;
@@ -53,7 +53,7 @@ public final class RaftifyMembership implements MembershipProtocol {
             Departure departure,
             MembershipRecorder recorder,
             AddressDiscovery discovery,
-            RemovalDetector removalWatch,
+            RemovalDetector removalDetector,
             RaftifyForwarder forwarder,
             Caller caller,
             World.Worker worker,
@@ -66,7 +66,7 @@ public final class RaftifyMembership implements MembershipProtocol {
         this.departure = departure;
         this.recorder = recorder;
         this.discovery = discovery;
-        this.removalWatch = removalWatch;
+        this.removalDetector = removalDetector;
         this.forwarder = forwarder;
         this.caller = caller;
         this.worker = worker;
@@ -81,8 +81,7 @@ public final class RaftifyMembership implements MembershipProtocol {
         } catch (IllegalArgumentException e) {
             throw new StartException(
                     StartException.Kind.CONTRADICTION,
-                    "this node's address, " + e.getMessage()
-                            + ", as members of a cluster of raft-rs's dialect have it");
+                    "this node's address, " + e.getMessage() + ", as required in a cluster of raft-rs's dialect");
         }
         format.learn(file.peers());
         format.learn(Map.of(file.id(), file.address()));
@@ -103,8 +102,8 @@ public final class RaftifyMembership implements MembershipProtocol {
 
     @Override
     public void configure(NodeConfig.Builder config, ClusterFile file) {
-        // raftify's nodes check no quorum unless they are told to. One that has fallen behind asks for votes in ever
-        // higher terms then; members that refuse it for the sake of their leader would shut it out for good.
+        // raftify disables checkQuorum by default, so a lagging node campaigns in ever higher terms. Members that
+        // ignored it while they have a leader would lock it out permanently.
         config.initialConfiguration(format.initialConfiguration(file.firstMembers()))
                 .checkQuorum(false)
                 .shareCommit(true);
@@ -135,12 +134,12 @@ public final class RaftifyMembership implements MembershipProtocol {
 
     @Override
     public void start() {
-        removalWatch.watch();
+        removalDetector.watch();
     }
 
     @Override
     public void leaderChanged() {
-        // Another program may have taken an address over meanwhile.
+        // Another implementation may be listening at a known address by now.
         forwarder.forgetAll();
     }
 
@@ -153,8 +152,8 @@ public final class RaftifyMembership implements MembershipProtocol {
     }
 
     /**
-     * The log says that this node is no member any more. raftify gives the ids of removed nodes away again, so that may be
-     * what once happened to another node: it counts when no leader writes to this one any more.
+     * Stops only once this node has no leader. raftify reuses ids, so the removal in the log may be that of an earlier
+     * node with the same id.
      */
     @Override
     public void removalApplied() {

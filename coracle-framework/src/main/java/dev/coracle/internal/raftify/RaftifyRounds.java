@@ -22,27 +22,26 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks one address after the other by raftify's service, whoever answers it, round after round until one gives what is
- * wanted or the time is up. raftify's nodes drop requests while they know no leader, or wait for another change, so what
- * fails may well succeed later; only a rejection is the end.
+ * Sends a raftify request to each address in turn, in rounds, until it succeeds or the deadline passes. raftify nodes
+ * drop requests while they have no leader or a change is pending, so only a rejection is final.
  *
- * <p>Unlike {@code StaggeredCalls}, it waits for each call to end: all addresses lead to one leader, where two requests for the
- * same change would compete.
+ * <p>Unlike {@code StaggeredCalls}, it waits for each call to end: all calls reach the same leader, where two requests
+ * for the same change would compete.
  */
 final class RaftifyRounds<A> {
-    /** Asks one node. */
-    interface Question<A> {
-        CompletableFuture<A> ask(RaftServiceClient client, Duration timeout);
+    /** Calls one node. */
+    interface Request<A> {
+        CompletableFuture<A> send(RaftServiceClient client, Duration timeout);
     }
 
-    /** Tells whether an answer is what was wanted. */
-    interface Judge<A> {
-        /** What is wrong with it; null for nothing. */
+    /** Checks a response. */
+    interface Validator<A> {
+        /** The retryable error in a response, or null on success. */
         @Nullable
-        String fault(A answer) throws RejectedException;
+        String error(A response) throws RejectedException;
     }
 
-    /** Asking again makes no sense. */
+    /** A rejection that must not be retried. */
     static final class RejectedException extends Exception {
         private static final long serialVersionUID = 1L;
 
@@ -51,91 +50,96 @@ final class RaftifyRounds<A> {
         }
     }
 
-    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long RETRY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-    /** How long one node may take: raftify gives a change two seconds. */
-    private static final long TURN_NANOS = TimeUnit.SECONDS.toNanos(3);
+    /** Longer than raftify's own timeout for a change, which is two seconds. */
+    private static final long CALL_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private final Caller caller;
     private final World.Worker worker;
     private final Clock clock;
     private final List<String> addresses;
-    private final Question<A> question;
-    private final Judge<A> judge;
+    private final Request<A> request;
+    private final Validator<A> validator;
     private final long deadlineNanos;
     private final CompletableFuture<A> future = new CompletableFuture<>();
-    /** Whether a member has answered, whose word counts more than the silence of others afterwards. */
-    private boolean answered;
+    /** Whether any member has responded. Its error is more useful than later failures to reach others. */
+    private boolean anyResponse;
 
-    private String last = "nobody was asked";
+    private String lastError = "no request was sent";
 
     private RaftifyRounds(
             Caller caller,
             World.Worker worker,
             Clock clock,
             List<String> addresses,
-            Question<A> question,
-            Judge<A> judge,
+            Request<A> request,
+            Validator<A> validator,
             long deadlineNanos) {
         this.caller = caller;
         this.worker = worker;
         this.clock = clock;
         this.addresses = addresses;
-        this.question = question;
-        this.judge = judge;
+        this.request = request;
+        this.validator = validator;
         this.deadlineNanos = deadlineNanos;
     }
 
-    /** Asks for an id for the node at {@code own}, with the members; gives a {@link StartException} if there is none. */
+    /** Requests an id and the member list. The future fails with a {@link StartException}. */
     static CompletableFuture<RequestIdResponse> requestId(
-            Caller caller, World.Worker worker, Clock clock, List<String> addresses, String own, long deadlineNanos) {
+            Caller caller,
+            World.Worker worker,
+            Clock clock,
+            List<String> addresses,
+            String ownAddress,
+            long deadlineNanos) {
         return new RaftifyRounds<RequestIdResponse>(
                         caller,
                         worker,
                         clock,
                         addresses,
-                        (client, timeout) -> client.requestId(new RequestIdArgs(own), timeout),
-                        RaftifyRounds::fault,
+                        (client, timeout) -> client.requestId(new RequestIdArgs(ownAddress), timeout),
+                        RaftifyRounds::error,
                         deadlineNanos)
                 .begin();
     }
 
-    private static @Nullable String fault(RequestIdResponse answer) {
-        if (answer.code() != ResultCode.OK || !answer.error().isEmpty()) {
-            return answer.code() + ": " + answer.error();
+    private static @Nullable String error(RequestIdResponse response) {
+        if (response.code() != ResultCode.OK || !response.error().isEmpty()) {
+            return response.code() + ": " + response.error();
         }
         try {
-            RaftifyLeader.addresses(answer.peers());
-            return answer.reservedId() == 0 ? "reserved_id: 0 is no node's" : null;
+            RaftifyLeader.addresses(response.peers());
+            return response.reservedId() == 0 ? "reserved_id: 0 is not a valid node id" : null;
         } catch (CodecException e) {
             return e.getMessage();
         }
     }
 
-    /** Has a node added as a voter; gives a {@link StartException} if it is not. */
+    /** Requests that a node be added as a voter. The future fails with a {@link StartException}. */
     static CompletableFuture<ChangeConfigResponse> add(
             Caller caller,
             World.Worker worker,
             Clock clock,
             List<String> addresses,
             long id,
-            String own,
+            String ownAddress,
             long deadlineNanos) {
         ChangeConfigArgs args =
-                new ChangeConfigArgs(List.of(own), List.of(new ConfChangeSingle(ConfChangeType.ADD_NODE, id)));
+                new ChangeConfigArgs(List.of(ownAddress), List.of(new ConfChangeSingle(ConfChangeType.ADD_NODE, id)));
         return new RaftifyRounds<ChangeConfigResponse>(
                         caller,
                         worker,
                         clock,
                         addresses,
                         (client, timeout) -> client.changeConfig(args, timeout),
-                        answer -> {
-                            String text = answer.resultType() + ": " + answer.error();
-                            if (answer.resultType() == ChangeConfigResultType.REJECTED) {
+                        response -> {
+                            String text = response.resultType() + ": " + response.error();
+                            if (response.resultType() == ChangeConfigResultType.REJECTED) {
                                 throw new RejectedException(text);
                             }
-                            boolean done =
-                                    answer.error().isEmpty() && answer.resultType() == ChangeConfigResultType.SUCCESS;
+                            boolean done = response.error().isEmpty()
+                                    && response.resultType() == ChangeConfigResultType.SUCCESS;
                             return done ? null : text;
                         },
                         deadlineNanos)
@@ -143,11 +147,11 @@ final class RaftifyRounds<A> {
     }
 
     private CompletableFuture<A> begin() {
-        worker.execute(() -> ask(0));
+        worker.execute(() -> send(0));
         return future;
     }
 
-    private void ask(int position) {
+    private void send(int position) {
         long leftNanos = deadlineNanos - clock.nanoTime();
         if (future.isDone()) {
             return;
@@ -155,42 +159,43 @@ final class RaftifyRounds<A> {
         if (leftNanos <= 0) {
             future.completeExceptionally(new StartException(
                     StartException.Kind.UNREACHABLE,
-                    "none of the members " + addresses + " could pass the request on to a leader in time: " + last));
+                    "none of the members " + addresses + " could pass the request on to a leader in time: "
+                            + lastError));
         } else if (position == addresses.size()) {
-            worker.schedule(() -> ask(0), PAUSE_NANOS);
+            worker.schedule(() -> send(0), RETRY_DELAY_NANOS);
         } else {
             String address = addresses.get(position);
             try {
-                var unused = question.ask(
-                                caller.raftService(address), Duration.ofNanos(Math.min(leftNanos, TURN_NANOS)))
-                        .whenComplete((answer, error) -> worker.execute(() -> take(answer, error, position)));
+                var unused = request.send(
+                                caller.raftService(address), Duration.ofNanos(Math.min(leftNanos, CALL_TIMEOUT_NANOS)))
+                        .whenComplete((response, error) -> worker.execute(() -> onResponse(response, error, position)));
             } catch (IllegalArgumentException e) {
-                last = address + ": " + e.getMessage();
-                ask(position + 1);
+                lastError = address + ": " + e.getMessage();
+                send(position + 1);
             }
         }
     }
 
-    private void take(@Nullable A answer, @Nullable Throwable error, int position) {
+    private void onResponse(@Nullable A response, @Nullable Throwable error, int position) {
         String address = addresses.get(position);
-        if (answer == null) {
+        if (response == null) {
             Throwable cause =
                     error instanceof CompletionException && error.getCause() != null ? error.getCause() : error;
-            if (!answered) {
-                last = cause == null ? address + ": no answer" : String.valueOf(cause.getMessage());
+            if (!anyResponse) {
+                lastError = cause == null ? address + ": no answer" : String.valueOf(cause.getMessage());
             }
-            ask(position + 1);
+            send(position + 1);
             return;
         }
         try {
-            String fault = judge.fault(answer);
-            if (fault == null) {
-                future.complete(answer);
+            String reason = validator.error(response);
+            if (reason == null) {
+                future.complete(response);
                 return;
             }
-            answered = true;
-            last = address + ": " + fault;
-            ask(position + 1);
+            anyResponse = true;
+            lastError = address + ": " + reason;
+            send(position + 1);
         } catch (RejectedException e) {
             future.completeExceptionally(
                     new StartException(StartException.Kind.REFUSED, address + ": " + e.getMessage()));

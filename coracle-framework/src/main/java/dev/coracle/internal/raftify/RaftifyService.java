@@ -52,8 +52,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers raftify's requests. Any member answers; what the leader must do is passed on to it. In a native cluster as far
- * as they make sense there: addresses come from the log alone, and a node of raftify itself cannot join.
+ * Serves raftify's requests on any member, and forwards to the leader where needed. In a native cluster, addresses come
+ * only from the log, and raftify nodes cannot join.
  */
 public final class RaftifyService<C, R extends @Nullable Object> implements RaftServiceHandler {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
@@ -91,20 +91,11 @@ public final class RaftifyService<C, R extends @Nullable Object> implements Raft
         this.settings = settings;
     }
 
-    private <T extends @Nullable Object> void lead(
-            LeaderTask<T> task, Consumer<? super T> done, Consumer<Failure> failed) {
-        new Attempt<>(route, task, deadlineNanos(), Replies.of(done, failed)).begin();
-    }
-
-    private long deadlineNanos() {
-        return route.nanoTime() + settings.requestTimeout.toNanos();
-    }
-
     @Override
     public void requestId(RequestIdArgs args, Reply<RequestIdResponse> reply) {
-        // raftify's tickets name no cluster: the one that was asked is meant.
+        // raftify's request has no cluster name, so this cluster's is assumed.
         LeaderTask<Ticket> task = new ReserveIdTask(settings.clusterName, args.raftAddr(), 0);
-        lead(
+        sendToLeader(
                 task,
                 ticket -> {
                     Member leader = view.leader(ticket.leader());
@@ -131,32 +122,32 @@ public final class RaftifyService<C, R extends @Nullable Object> implements Raft
                             + args.changes().size() + " changes"));
             return;
         }
-        lead(
+        sendToLeader(
                 new ChangeMembersTask(args.addrs(), args.changes()),
-                ids -> answerWhenApplied(args.changes(), ids, deadlineNanos(), reply),
+                ids -> replyWhenApplied(args.changes(), ids, deadlineNanos(), reply),
                 failure ->
                         reply.done(new ChangeConfigResponse(resultType(failure), List.of(), peers(), failure.text())));
     }
 
-    /** The answer has the members afterwards, as this node knows them: it may hear of a change after the leader does. */
-    private void answerWhenApplied(
+    /** Waits until the change is applied locally, because the response lists this node's view of the members. */
+    private void replyWhenApplied(
             List<ConfChangeSingle> changes, List<Long> ids, long deadlineNanos, Reply<ChangeConfigResponse> reply) {
-        List<ConfChangeSingle> named = new ArrayList<>();
+        List<ConfChangeSingle> resolved = new ArrayList<>();
         for (int i = 0; i < Math.min(ids.size(), changes.size()); i++) {
-            named.add(new ConfChangeSingle(changes.get(i).type(), ids.get(i)));
+            resolved.add(new ConfChangeSingle(changes.get(i).type(), ids.get(i)));
         }
-        boolean applied = RaftifyLeader.isIn(replica.membership().configuration(), named);
+        boolean applied = RaftifyLeader.isApplied(replica.membership().configuration(), resolved);
         if (applied || node.hasStopped() || route.nanoTime() - deadlineNanos >= 0) {
             reply.done(new ChangeConfigResponse(ChangeConfigResultType.SUCCESS, ids, peers(), ""));
         } else {
-            worker.schedule(() -> answerWhenApplied(changes, ids, deadlineNanos, reply), POLL_NANOS);
+            worker.schedule(() -> replyWhenApplied(changes, ids, deadlineNanos, reply), POLL_NANOS);
         }
     }
 
     private static ChangeConfigResultType resultType(Failure failure) {
         return switch (failure.kind()) {
             case REFUSED_CONFIG, CHANGE_PENDING, REFUSED_TRANSFER, TOO_LARGE -> ChangeConfigResultType.REJECTED;
-            // Never WrongLeader, on which raftify's own client panics: this node has passed it on as long as it could.
+            // Never WrongLeader, which makes raftify's client panic. Forwarding was already retried here.
             case TIMED_OUT, NO_LEADER, NOT_LEADER -> ChangeConfigResultType.TIMEOUT_ERROR;
             case OVERLOADED,
                     NO_SPACE,
@@ -175,19 +166,19 @@ public final class RaftifyService<C, R extends @Nullable Object> implements Raft
     @Override
     public void propose(ProposeArgs args, Reply<ProposeResponse> reply) {
         byte[] command = args.msg().array();
-        String fault = fault(command);
-        if (fault != null) {
-            reply.done(new ProposeResponse(fault));
+        String refusal = refusal(command);
+        if (refusal != null) {
+            reply.done(new ProposeResponse(refusal));
             return;
         }
-        lead(
+        sendToLeader(
                 new ProposeTask<>(replica.format().wrap(command), settings.results),
                 result -> reply.done(new ProposeResponse("")),
                 failure -> reply.done(new ProposeResponse(failure.text())));
     }
 
-    /** What no member could apply must not get into the log. */
-    private @Nullable String fault(byte[] command) {
+    /** The reason to refuse a command, or null. A command that members cannot apply must not enter the log. */
+    private @Nullable String refusal(byte[] command) {
         if (command.length > settings.maxEntryBytes) {
             return "msg: " + command.length + " bytes, must not exceed " + settings.name("maxEntryBytes") + " "
                     + settings.maxEntryBytes;
@@ -196,9 +187,9 @@ public final class RaftifyService<C, R extends @Nullable Object> implements Raft
             ApplicationCode.check(command, settings.commands, settings.commandCheck);
             return null;
         } catch (CommandRefusedException e) {
-            return "msg: it is refused: " + e.getMessage();
+            return "msg: the command was refused: " + e.getMessage();
         } catch (IllegalArgumentException e) {
-            return "msg: it is no command: " + e.getMessage();
+            return "msg: not a valid command: " + e.getMessage();
         }
     }
 
@@ -207,7 +198,7 @@ public final class RaftifyService<C, R extends @Nullable Object> implements Raft
         reply.done(new GetPeersResponse(peersJson(view.members())));
     }
 
-    /** raftify's JSON of the members. */
+    /** The members in raftify's JSON format. */
     static String peersJson(List<Member> members) {
         StringJoiner json = new StringJoiner(",", "{", "}");
         for (Member member : members) {
@@ -222,7 +213,7 @@ public final class RaftifyService<C, R extends @Nullable Object> implements Raft
         return member.role() == Member.Role.LEARNER ? InitialRole.LEARNER : InitialRole.VOTER;
     }
 
-    /** The members in raftify's bytes, which have addresses in digits only: who goes by a name is left out. */
+    /** The members in raftify's binary format. It holds only IP addresses, so members with host names are omitted. */
     private Bytes peers() {
         SortedMap<Long, dev.coracle.codec.Peers.Peer> peers = Ids.byId();
         for (Member member : view.members()) {
@@ -257,7 +248,7 @@ public final class RaftifyService<C, R extends @Nullable Object> implements Raft
 
     @Override
     public void leaveJoint(Reply<Empty> reply) {
-        lead(new LeaveJointTask(), nothing -> reply.done(new Empty()), failure -> reply.failed(failure.text()));
+        sendToLeader(new LeaveJointTask(), nothing -> reply.done(new Empty()), failure -> reply.failed(failure.text()));
     }
 
     @Override
@@ -273,5 +264,14 @@ public final class RaftifyService<C, R extends @Nullable Object> implements Raft
     public void createSnapshot(Reply<Empty> reply) {
         snapshots.take(
                 deadlineNanos(), Replies.of(index -> reply.done(new Empty()), failure -> reply.failed(failure.text())));
+    }
+
+    private <T extends @Nullable Object> void sendToLeader(
+            LeaderTask<T> task, Consumer<? super T> done, Consumer<Failure> failed) {
+        new Attempt<>(route, task, deadlineNanos(), Replies.of(done, failed)).begin();
+    }
+
+    private long deadlineNanos() {
+        return route.nanoTime() + settings.requestTimeout.toNanos();
     }
 }

@@ -18,28 +18,33 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * With what a node joins a cluster of raft-rs's dialect, asked for as raftify's nodes do it, from nodes of either kind.
+ * A ticket for joining a cluster of raft-rs's dialect, requested from any member through raftify's service.
  *
- * @param id the node's id
- * @param members the members at that time
+ * @param id the id reserved for the node
+ * @param members the members when the ticket was issued
  */
 public record RaftifyTicket(long id, List<Member> members) {
     /**
-     * Gets a ticket.
+     * Requests a ticket and waits for it.
      *
-     * @param addresses where members listen
-     * @param own where the node will listen
+     * @param addresses the addresses of existing members
+     * @param ownAddress the joining node's address
      */
     public static RaftifyTicket request(
-            World world, World.Worker worker, Caller caller, List<String> addresses, String own, long deadlineNanos)
+            World world,
+            World.Worker worker,
+            Caller caller,
+            List<String> addresses,
+            String ownAddress,
+            long deadlineNanos)
             throws StartException {
         RaftifyTicket ticket;
         try {
-            SocketAddresses.parse(own);
-            CompletableFuture<RequestIdResponse> answer =
-                    RaftifyRounds.requestId(caller, worker, world.clock(), addresses, own, deadlineNanos);
-            Waits.duringStart(world.threads(), answer);
-            ticket = of(answer.join());
+            SocketAddresses.parse(ownAddress);
+            CompletableFuture<RequestIdResponse> response =
+                    RaftifyRounds.requestId(caller, worker, world.clock(), addresses, ownAddress, deadlineNanos);
+            Waits.duringStart(world.threads(), response);
+            ticket = of(response.join());
         } catch (CompletionException e) {
             @Nullable Throwable cause = e.getCause();
             if (cause instanceof StartException refused) {
@@ -53,34 +58,34 @@ public record RaftifyTicket(long id, List<Member> members) {
             if (member.id() == ticket.id) {
                 throw new StartException(
                         StartException.Kind.REFUSED,
-                        own + " is the address of " + Ids.nameOf(ticket.id)
-                                + " of the cluster, whose votes and entries an empty directory would forget. Start it with"
-                                + " the directory that it had; or have a member remove it, or give this node another"
-                                + " address, and let it join then");
+                        ownAddress + " is the address of " + Ids.nameOf(ticket.id)
+                                + " of the cluster, whose votes and entries would be lost with an empty directory."
+                                + " Start it with its original directory. To join as a new node, remove that member"
+                                + " first or use another address");
             }
         }
         return ticket;
     }
 
-    private static RaftifyTicket of(RequestIdResponse answer) throws CodecException, StartException {
+    private static RaftifyTicket of(RequestIdResponse response) throws CodecException, StartException {
         List<Member> members = new ArrayList<>();
-        Peers.decode(answer.peers().array())
+        Peers.decode(response.peers().array())
                 .peers()
                 .forEach((peer, known) -> members.add(new Member(
                         peer,
                         SocketAddresses.format(known.address()),
                         known.initialRole() == InitialRole.LEARNER ? Member.Role.LEARNER : Member.Role.VOTER)));
-        if (answer.reservedId() == answer.leaderId()) {
+        if (response.reservedId() == response.leaderId()) {
             throw new StartException(
                     StartException.Kind.REFUSED,
-                    "the leader, " + Ids.nameOf(answer.leaderId())
-                            + ", gives its own id away: a node of raftify that joined by a snapshot does not know itself."
-                            + " Have another node lead, and join then");
+                    "the leader, " + Ids.nameOf(response.leaderId())
+                            + ", offered its own id: a raftify node that joined from a snapshot does not list itself."
+                            + " Transfer leadership to another node and join again");
         }
-        if (members.stream().noneMatch(member -> member.id() == answer.leaderId())) {
+        if (members.stream().noneMatch(member -> member.id() == response.leaderId())) {
             members.add(Member.voter(
-                    answer.leaderId(), SocketAddresses.format(SocketAddresses.parse(answer.leaderAddr()))));
+                    response.leaderId(), SocketAddresses.format(SocketAddresses.parse(response.leaderAddr()))));
         }
-        return new RaftifyTicket(answer.reservedId(), members);
+        return new RaftifyTicket(response.reservedId(), members);
     }
 }

@@ -17,18 +17,17 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Notices that a cluster of raft-rs's dialect goes on without this member. A leader of raftify forgets a member in the
- * moment in which its removal is applied, and may not have told it yet; nobody writes to it from then on, no member of
- * raftify answers it, and it would ask for votes for ever. So whoever has known no leader for a while asks the other
- * voters whom they know.
+ * Detects a removal that never reached this member's log. A raftify leader drops a member as soon as it applies the
+ * removal, possibly before the member learns of it. raftify nodes then ignore the member, which would campaign forever.
+ * So a member that has had no leader for a while asks the other voters for their member lists.
  *
- * <p>It ends when as many as decide by themselves answer that it is none of theirs. A node of raftify says so, too, of a
- * member that it cannot know after a restart, since it keeps no addresses: to such nodes this member cannot come back by
- * itself either, as they write to those only whom they know.
+ * <p>The member stops if a majority of the voters, or all other voters, omit it. A restarted raftify node may also omit
+ * a valid member, because it does not persist addresses. That member cannot recover on its own either: raftify sends
+ * only to peers that it knows.
  */
 public final class RemovalDetector {
-    /** How many election timeouts without a leader are too many. */
-    private static final int PATIENCE = 10;
+    /** The number of election timeouts without a leader after which the voters are queried. */
+    private static final int MAX_LEADERLESS_CHECKS = 10;
 
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
@@ -40,8 +39,8 @@ public final class RemovalDetector {
     private final Caller caller;
     private final long electionNanos;
 
-    /** How many looks in a row found no leader. The worker's. */
-    private int without;
+    /** Consecutive checks that found no leader. Used by the worker thread only. */
+    private int leaderlessChecks;
 
     public RemovalDetector(
             NodeSlot node,
@@ -60,24 +59,24 @@ public final class RemovalDetector {
         this.electionNanos = electionNanos;
     }
 
-    /** Looks now and then, until the node ends. */
+    /** Checks for a leader once per election timeout, until the node stops. */
     void watch() {
         if (node.hasStopped()) {
             return;
         }
-        without = node.leader() == RawNode.NONE ? without + 1 : 0;
-        if (without > PATIENCE) {
-            without = 0;
-            ask();
+        leaderlessChecks = node.leader() == RawNode.NONE ? leaderlessChecks + 1 : 0;
+        if (leaderlessChecks > MAX_LEADERLESS_CHECKS) {
+            leaderlessChecks = 0;
+            queryVoters();
         }
         worker.schedule(this::watch, electionNanos);
     }
 
-    private void ask() {
+    private void queryVoters() {
         Membership membership = replica.membership();
         ConfState configuration = membership.configuration();
         if (!configuration.contains(node.id())) {
-            return; // It joins still, or its own log has said it.
+            return; // Still joining, or the local log already has the removal.
         }
         SortedMap<Long, String> voters = new TreeMap<>(Long::compareUnsigned);
         for (long voter : configuration.voters()) {
@@ -89,32 +88,32 @@ public final class RemovalDetector {
         long others = configuration.voters().stream()
                 .filter(voter -> voter != node.id())
                 .count();
-        long enough = Math.min(configuration.voters().size() / 2 + 1, others);
-        List<CompletableFuture<Boolean>> answers = new ArrayList<>();
-        voters.values().forEach(address -> answers.add(forgetsMe(address, voters)));
-        var unused = CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
+        long required = Math.min(configuration.voters().size() / 2 + 1, others);
+        List<CompletableFuture<Boolean>> responses = new ArrayList<>();
+        voters.values().forEach(address -> responses.add(omitsThisMember(address, voters)));
+        var unused = CompletableFuture.allOf(responses.toArray(CompletableFuture[]::new))
                 .thenRun(() -> {
-                    long forget =
-                            answers.stream().filter(CompletableFuture::join).count();
-                    if (enough > 0 && forget >= enough && node.leader() == RawNode.NONE) {
-                        departure.forgotten("it has heard of no leader for a while, and " + forget + " of the " + others
-                                + " other voters that it knows say that they do not know it. If it is a member all the"
-                                + " same, because they are nodes of raftify that were started again without it in their"
-                                + " list, tell them by SetPeers, and start it again");
+                    long omitting =
+                            responses.stream().filter(CompletableFuture::join).count();
+                    if (required > 0 && omitting >= required && node.leader() == RawNode.NONE) {
+                        departure.forgotten("it has had no leader for a while, and " + omitting + " of the " + others
+                                + " other voters do not know it. If it is still a member, and they are raftify nodes"
+                                + " that were restarted without it in their peer list, add it with SetPeers"
+                                + " and restart it");
                     }
                 });
     }
 
-    /** Whether the node at an address says whom it knows, and this one is not among them; false without an answer. */
-    private CompletableFuture<Boolean> forgetsMe(String address, SortedMap<Long, String> voters) {
+    /** Whether the member list of the node at an address omits this member; false if the node does not reply. */
+    private CompletableFuture<Boolean> omitsThisMember(String address, SortedMap<Long, String> voters) {
         try {
             return caller.raftService(address)
                     .getPeers(TIMEOUT)
-                    .thenApply(answer -> {
-                        String json = answer.peersJson();
-                        // A list of strangers is that of another cluster, which has taken the address over.
-                        boolean isOurs = voters.keySet().stream().anyMatch(voter -> lists(json, voter));
-                        return isOurs && !lists(json, node.id());
+                    .thenApply(response -> {
+                        String json = response.peersJson();
+                        // A list with no known voter comes from another cluster that now uses the address.
+                        boolean sameCluster = voters.keySet().stream().anyMatch(voter -> lists(json, voter));
+                        return sameCluster && !lists(json, node.id());
                     })
                     .exceptionally(error -> false);
         } catch (IllegalArgumentException e) {
@@ -122,7 +121,7 @@ public final class RemovalDetector {
         }
     }
 
-    /** Whether raftify's JSON of members has one: as a key, and no text in it can look like one with a colon behind. */
+    /** Whether raftify's JSON member list has the id as a key. No string value can match this pattern. */
     private static boolean lists(String json, long id) {
         return json.contains("\"" + Long.toUnsignedString(id) + "\":{");
     }

@@ -72,7 +72,7 @@ class RaftifyServiceTest {
     void whatIsNoCommandDoesNotGetIntoTheLog() {
         Bytes noUtf8 = Bytes.of((byte) 0xff);
         assertThat(client.propose(new ProposeArgs(noUtf8), TIMEOUT).join().error())
-                .contains("no command");
+                .contains("not a valid command");
         assertThat(Cluster.lines(second)).isEmpty();
     }
 
