@@ -203,7 +203,7 @@ class ClientSessionTest {
         RaftException refused = failure(
                 () -> rafts.get(1).session(opened.id(), 1).propose("twice").join());
         assertThat(refused.kind()).isEqualTo(RaftException.Kind.REFUSED);
-        assertThat(refused).hasMessageContaining("was another command's");
+        assertThat(refused).hasMessageContaining("was already used by another command");
     }
 
     @Test
@@ -245,7 +245,7 @@ class ClientSessionTest {
         ClientSession<String, Long> session = raft.openSession().join();
         session.propose("one").join();
         List<CompletableFuture<ClientSession<String, Long>>> others = new ArrayList<>();
-        for (int i = 0; i < Sessions.MOST; i++) {
+        for (int i = 0; i < Sessions.MAX_SESSIONS; i++) {
             others.add(raft.openSession());
         }
         others.forEach(CompletableFuture::join);

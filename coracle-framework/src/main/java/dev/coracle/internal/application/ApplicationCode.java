@@ -11,9 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The guard around application code that cannot have changed the replicated state: queries, checks, codecs, formatters and
- * listeners. Whatever such code throws, including an {@link Error}, fails one request at most and does not stop the member.
- * The methods of the thrown object are application code as well.
+ * The guard around application code that cannot change the replicated state: queries, checks, codecs, formatters and
+ * listeners. Anything it throws, even an {@link Error}, fails at most one request and does not stop the member. The
+ * methods of the thrown object count as application code too.
  */
 public final class ApplicationCode {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
@@ -23,7 +23,7 @@ public final class ApplicationCode {
 
     private ApplicationCode() {}
 
-    /** Application code has thrown. The message describes what it threw and is safe to use. */
+    /** Wraps a throwable from application code. The message describes it and is safe to use. */
     public static final class FailedException extends Exception {
         private static final long serialVersionUID = 1L;
 

@@ -4,7 +4,7 @@ import dev.coracle.node.StorageObserver;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
-/** Keeps the failures of the application's {@link StorageObserver} away from the node, which would stop. */
+/** Catches exceptions from the application's {@link StorageObserver}, which would otherwise stop the node. */
 public final class GuardedObserver implements StorageObserver {
     private final StorageObserver target;
 

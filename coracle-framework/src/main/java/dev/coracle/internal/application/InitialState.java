@@ -12,17 +12,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The state of a machine before any member changed it. A member without a snapshot applies its log from the beginning, so a
- * machine that is started again must get this state back. Holds no reference to the machine, which is a weak key.
+ * The state of a machine before any member changed it. A member without a snapshot replays its whole log, so a reused
+ * machine must be reset to this state. Holds no reference to the machine, which is a weak key.
  */
 final class InitialState {
-    /** The longest state that is kept. */
+    /** Larger states are not saved. */
     static final int MAX_BYTES = 1 << 20;
 
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
-    /** Takes a state up to the limit. */
-    private static final class Bounded extends ByteArrayOutputStream {
+    /** A buffer limited to {@link #MAX_BYTES}. */
+    private static final class BoundedBuffer extends ByteArrayOutputStream {
         @Override
         public synchronized void write(int value) {
             require(1);
@@ -42,25 +42,25 @@ final class InitialState {
         }
     }
 
-    /** How many members use the machine. Not under the lock, which is held while the application's code runs. */
+    /** The number of members using the machine. Not guarded by the lock, which is held while application code runs. */
     private final AtomicInteger users = new AtomicInteger();
 
-    /** Whether the machine was asked for its first state. Always true once it has {@link #changed}. */
-    private boolean asked;
+    /** Always true once the machine has {@link #changed}. */
+    private boolean saveAttempted;
 
-    /** Null if it was too long or could not be written. */
+    /** Null if the state was too large or could not be written. */
     private byte @Nullable [] state;
 
     private boolean changed;
 
-    /** Whether a closed member has left a thread in the machine. That thread may change it at any time, and hold the lock. */
+    /** Whether a closed member left a thread hanging in the machine. It may still change it, and hold the lock. */
     private volatile boolean abandoned;
 
     /**
-     * Lets a member use the machine, and resets it if an earlier member has changed it.
+     * Lets a member use the machine, and resets it if an earlier member changed it.
      *
-     * @param hasSnapshot whether the member begins by restoring a snapshot, so that it can do without the reset
-     * @throws StartException if the machine must be reset and cannot be, or was abandoned
+     * @param hasSnapshot whether the member starts by restoring a snapshot, which makes the reset unnecessary
+     * @throws StartException if a required reset fails, or the machine was abandoned
      */
     void begin(StateMachine<?, ?> machine, boolean hasSnapshot) throws StartException {
         if (abandoned) {
@@ -71,7 +71,7 @@ final class InitialState {
 
     private synchronized void use(StateMachine<?, ?> machine, boolean hasSnapshot) throws StartException {
         if (users.get() > 0) {
-            // Only a machine without a state can be shared.
+            // Only a stateless machine can be shared.
             LOG.warn(
                     "state machine: another member of this process uses {}, too; each member needs one of its own",
                     machine.getClass().getName());
@@ -83,16 +83,16 @@ final class InitialState {
 
     private void reset(StateMachine<?, ?> machine) throws StartException {
         if (state == null) {
-            throw refused("its first state took more than " + MAX_BYTES + " bytes or could not be written", null);
+            throw refused("its initial state exceeded " + MAX_BYTES + " bytes or could not be written", null);
         }
         boolean interrupted = Thread.interrupted();
         try {
             machine.restore(new ByteArrayInputStream(state));
             changed = false;
         } catch (IOException | RuntimeException | Error e) {
-            throw refused("it does not restore its first state", e);
+            throw refused("restoring its initial state failed", e);
         } finally {
-            // An interrupt that the application's code leaves behind must not end the start.
+            // An interrupt flag set by application code must not abort the start.
             Thread.interrupted();
             if (interrupted) {
                 Thread.currentThread().interrupt();
@@ -100,26 +100,26 @@ final class InitialState {
         }
     }
 
-    private static StartException refused(String text, @Nullable Throwable cause) {
+    private static StartException refused(String reason, @Nullable Throwable cause) {
         return new StartException(
                 StartException.Kind.REFUSED,
-                "state machine: a member has used it before, and " + text + ": give this start a new one",
+                "state machine: a member has used it before, and " + reason + ": give this start a new one",
                 cause);
     }
 
-    /** Asks the machine for its state, the first time only. Called on the applier. */
-    synchronized void keep(StateMachine<?, ?> machine) {
-        if (asked) {
+    /** Saves the machine's state on the first call. Applier thread only. */
+    synchronized void save(StateMachine<?, ?> machine) {
+        if (saveAttempted) {
             return;
         }
-        asked = true;
-        Bounded bytes = new Bounded();
+        saveAttempted = true;
+        BoundedBuffer bytes = new BoundedBuffer();
         try (StateMachine.PinnedState pinned = machine.snapshot()) {
             pinned.writeTo(bytes);
             state = bytes.toByteArray();
         } catch (Exception | Error e) {
             // The application did not ask for this snapshot, and most never start a machine twice.
-            LOG.debug("state machine: its first state is not kept", e);
+            LOG.debug("state machine: its initial state could not be saved", e);
         } finally {
             Thread.interrupted();
         }
@@ -127,11 +127,11 @@ final class InitialState {
 
     /** Called on the applier before a member changes the machine for the first time. */
     synchronized void beforeChange(StateMachine<?, ?> machine) {
-        keep(machine);
+        save(machine);
         changed = true;
     }
 
-    /** Notes that a member which used the machine is down, and whether it has left a thread in it. */
+    /** Records that a member has stopped, and whether it left a thread hanging in the machine. */
     void end(boolean hanging) {
         if (hanging) {
             abandoned = true;

@@ -7,11 +7,11 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The {@link InitialState} of each state machine of this process. A machine that nothing refers to is forgotten. */
+/** The {@link InitialState} of each state machine in this process. Machines are referenced weakly. */
 final class InitialStates {
-    private static final InitialStates OF_PROCESS = new InitialStates();
+    private static final InitialStates INSTANCE = new InitialStates();
 
-    /** A machine by its identity, whatever it takes for equal. */
+    /** A weak key that compares machines by identity. */
     private static final class Key extends WeakReference<Object> {
         private final int hash;
 
@@ -26,26 +26,25 @@ final class InitialStates {
         }
 
         @Override
-        @SuppressWarnings("ReferenceEquality") // Two machines with the same state are two machines.
+        @SuppressWarnings("ReferenceEquality") // Equal machines are still distinct.
         public boolean equals(@Nullable Object other) {
             return this == other || (other instanceof Key that && get() != null && get() == that.get());
         }
     }
 
     private final Map<Key, InitialState> machines = new HashMap<>();
-    private final ReferenceQueue<Object> forgotten = new ReferenceQueue<>();
+    private final ReferenceQueue<Object> collected = new ReferenceQueue<>();
 
     private InitialStates() {}
 
     static InitialStates ofProcess() {
-        return OF_PROCESS;
+        return INSTANCE;
     }
 
-    /** What is known of a machine. */
     synchronized InitialState of(StateMachine<?, ?> machine) {
-        for (Object gone = forgotten.poll(); gone != null; gone = forgotten.poll()) {
-            machines.remove(gone);
+        for (Object stale = collected.poll(); stale != null; stale = collected.poll()) {
+            machines.remove(stale);
         }
-        return machines.computeIfAbsent(new Key(machine, forgotten), key -> new InitialState());
+        return machines.computeIfAbsent(new Key(machine, collected), key -> new InitialState());
     }
 }

@@ -7,33 +7,33 @@ import java.io.IOException;
 import java.io.InputStream;
 import org.jspecify.annotations.Nullable;
 
-/** One member's use of a state machine: passes all calls on, and keeps the machine's first state before it changes. */
+/** One member's use of a state machine. Delegates all calls, and saves the initial state before the first change. */
 public final class MachineUse<C, R extends @Nullable Object> implements StateMachine<C, R> {
     private final StateMachine<C, R> machine;
-    private final StateMachine<C, R> applied;
+    private final StateMachine<C, R> delegate;
     private final InitialState initial;
 
-    /** Whether this member has changed the machine. The applier's. */
+    /** Whether this member has changed the machine. Applier thread only. */
     private boolean changed;
 
-    /** @param applied the machine, or an observer in front of it */
-    public MachineUse(StateMachine<C, R> machine, StateMachine<C, R> applied) {
+    /** @param delegate the machine, or an observer that wraps it */
+    public MachineUse(StateMachine<C, R> machine, StateMachine<C, R> delegate) {
         this.machine = machine;
-        this.applied = applied;
+        this.delegate = delegate;
         this.initial = InitialStates.ofProcess().of(machine);
     }
 
-    /** Begins the use, before the applier runs; see {@link InitialState#begin}. */
+    /** Acquires the machine before the applier runs; see {@link InitialState#begin}. */
     public void begin(boolean hasSnapshot) throws StartException {
         initial.begin(machine, hasSnapshot);
     }
 
-    /** Keeps the first state now, so that this does not wait for the first command. Called on the applier. */
+    /** Saves the initial state now instead of at the first command. Applier thread only. */
     public void keepFirstState() {
-        initial.keep(machine);
+        initial.save(machine);
     }
 
-    /** Ends a use that has begun; see {@link InitialState#end}. */
+    /** Releases the machine after {@link #begin}; see {@link InitialState#end}. */
     public void end(boolean hanging) {
         initial.end(hanging);
     }
@@ -41,24 +41,24 @@ public final class MachineUse<C, R extends @Nullable Object> implements StateMac
     @Override
     public R apply(C command) {
         beforeChange();
-        return applied.apply(command);
+        return delegate.apply(command);
     }
 
     @Override
     public R apply(C command, EntryInfo entry) {
         beforeChange();
-        return applied.apply(command, entry);
+        return delegate.apply(command, entry);
     }
 
     @Override
     public PinnedState snapshot() {
-        return applied.snapshot();
+        return delegate.snapshot();
     }
 
     @Override
     public void restore(InputStream in) throws IOException {
         beforeChange();
-        applied.restore(in);
+        delegate.restore(in);
     }
 
     private void beforeChange() {

@@ -1,7 +1,6 @@
 package dev.coracle.internal.base;
 
-/** What comes of something that has no result. */
+/** The result of an operation that returns no value. */
 public enum Done {
-    /** It is done. */
     DONE
 }

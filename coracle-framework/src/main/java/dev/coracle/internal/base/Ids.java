@@ -8,12 +8,12 @@ public final class Ids {
 
     private Ids() {}
 
-    /** A member's name in texts. */
+    /** A member's name in errors and logs. */
     public static String nameOf(long id) {
         return "node " + Long.toUnsignedString(id);
     }
 
-    /** An empty map by unsigned id. */
+    /** An empty map sorted by unsigned id. */
     public static <T> SortedMap<Long, T> byId() {
         return new TreeMap<>(Long::compareUnsigned);
     }

@@ -11,12 +11,12 @@ public final class Replies {
 
     private Replies() {}
 
-    /** Says that nothing was done, and that trying again makes no sense. */
+    /** A failure for a request that had no effect and should not be retried. */
     public static Failure refused(String text) {
         return new Failure(Failure.Kind.REFUSED_CONFIG, RawNode.NONE, text);
     }
 
-    /** A reply that goes on when something is done, and fails another one if it is not. */
+    /** A reply that passes a result to {@code next} and a failure to {@code outer}. */
     public static <T extends @Nullable Object> Reply<T> onDone(Reply<?> outer, Consumer<? super T> next) {
         return Replies.<T>of(next, outer::failed);
     }

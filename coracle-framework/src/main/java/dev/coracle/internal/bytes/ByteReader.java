@@ -5,18 +5,18 @@ import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 
-/** Reads what a {@link ByteWriter} wrote, and trusts none of it. */
+/** Reads and validates untrusted bytes in the encoding of {@link ByteWriter}. */
 public final class ByteReader {
-    /** The bytes are not what they should be. The text names the field and the rule. */
+    /** Invalid input. The message names the field and the violated rule. */
     public static final class MalformedException extends Exception {
         private static final long serialVersionUID = 1L;
 
-        public MalformedException(String what, String rule) {
-            super(what + ": " + rule);
+        public MalformedException(String field, String rule) {
+            super(field + ": " + rule);
         }
     }
 
-    /** One of the calls that read, to be guarded. */
+    /** A read that may underflow the buffer. */
     private interface Read<T> {
         T from(ByteBuffer buffer);
     }
@@ -27,75 +27,75 @@ public final class ByteReader {
         in = ByteBuffer.wrap(bytes);
     }
 
-    public int int8(String what) throws MalformedException {
-        return read(what, buffer -> Byte.toUnsignedInt(buffer.get()));
+    public int int8(String field) throws MalformedException {
+        return read(field, buffer -> Byte.toUnsignedInt(buffer.get()));
     }
 
-    public boolean bool(String what) throws MalformedException {
-        int value = int8(what);
-        require(value <= 1, what, value + " must be 0 or 1");
+    public boolean bool(String field) throws MalformedException {
+        int value = int8(field);
+        require(value <= 1, field, value + " must be 0 or 1");
         return value == 1;
     }
 
-    public int int32(String what) throws MalformedException {
-        return read(what, ByteBuffer::getInt);
+    public int int32(String field) throws MalformedException {
+        return read(field, ByteBuffer::getInt);
     }
 
-    public long int64(String what) throws MalformedException {
-        return read(what, ByteBuffer::getLong);
+    public long int64(String field) throws MalformedException {
+        return read(field, ByteBuffer::getLong);
     }
 
-    /** The number of things that follow, of which each takes at least {@code leastBytes}. */
-    public int count(String what, int leastBytes) throws MalformedException {
-        int count = int32(what);
+    /** Reads an element count, and checks that this many elements of {@code minBytes} fit in the remaining input. */
+    public int count(String field, int minBytes) throws MalformedException {
+        int count = int32(field);
         require(
-                count >= 0 && count <= in.remaining() / leastBytes,
-                what,
-                count + " do not fit the " + in.remaining() + " bytes that are left");
+                count >= 0 && count <= in.remaining() / minBytes,
+                field,
+                count + " do not fit the " + in.remaining() + " remaining bytes");
         return count;
     }
 
-    public byte[] bytes(String what) throws MalformedException {
-        byte[] value = new byte[count(what, 1)];
+    public byte[] bytes(String field) throws MalformedException {
+        byte[] value = new byte[count(field, 1)];
         in.get(value);
         return value;
     }
 
-    /** Everything that is left. */
+    /** Reads all remaining bytes. */
     public byte[] rest() {
         byte[] value = new byte[in.remaining()];
         in.get(value);
         return value;
     }
 
-    public String text(String what) throws MalformedException {
-        byte[] bytes = bytes(what);
+    public String text(String field) throws MalformedException {
+        byte[] bytes = bytes(field);
         try {
             return StandardCharsets.UTF_8
                     .newDecoder()
                     .decode(ByteBuffer.wrap(bytes))
                     .toString();
         } catch (CharacterCodingException e) {
-            throw new MalformedException(what, "its " + bytes.length + " bytes are no UTF-8");
+            throw new MalformedException(field, "its " + bytes.length + " bytes are not valid UTF-8");
         }
     }
 
     /** Checks that nothing is left. */
-    public void end(String what) throws MalformedException {
-        require(!in.hasRemaining(), what, in.remaining() + " bytes follow its end");
+    public void end(String field) throws MalformedException {
+        require(!in.hasRemaining(), field, in.remaining() + " bytes follow its end");
     }
 
-    public static void require(boolean holds, String what, String rule) throws MalformedException {
-        if (!holds) {
-            throw new MalformedException(what, rule);
+    public static void require(boolean condition, String field, String rule) throws MalformedException {
+        if (!condition) {
+            throw new MalformedException(field, rule);
         }
     }
 
-    private <T> T read(String what, Read<T> read) throws MalformedException {
+    private <T> T read(String field, Read<T> read) throws MalformedException {
         try {
             return read.from(in);
         } catch (BufferUnderflowException e) {
-            throw new MalformedException(what, "the bytes end in it");
+            throw new MalformedException(field, "unexpected end of input");
         }
     }
 }

@@ -3,7 +3,7 @@ package dev.coracle.internal.bytes;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 
-/** Writes the framework's own encodings: numbers of fixed width with the highest byte first, texts and bytes with their length. */
+/** Writes the framework's encodings: fixed-width big-endian numbers, and length-prefixed strings and bytes. */
 public final class ByteWriter {
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
 
@@ -30,7 +30,7 @@ public final class ByteWriter {
         return this;
     }
 
-    /** Bytes without their length: what is left for the reader's {@link ByteReader#rest}. */
+    /** Writes trailing bytes without a length, for {@link ByteReader#rest}. */
     public ByteWriter rest(byte[] value) {
         out.writeBytes(value);
         return this;

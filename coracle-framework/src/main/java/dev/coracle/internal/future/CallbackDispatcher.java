@@ -13,28 +13,29 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the callbacks of promises that the threads of a node have answered: one task on the world's executor takes all that are
- * there. Only that task calls the application's executor, which may therefore block, refuse, or run a callback directly.
+ * Runs the callbacks of promises whose outcome a node thread has published. One task on the world's executor drains all
+ * pending promises. Node threads never call the application's executor, so it may block, reject, or run a callback
+ * inline.
  *
- * <p>What depends on a promise may wait for another promise of the same batch. So each thread that works on a batch asks for
- * a second one before, which continues with the rest if the first one is held up, and finds nothing to do otherwise.
+ * <p>A callback may wait for another promise of the same batch. Each thread therefore starts a second one before it
+ * works on a batch, which takes over the rest if the first blocks, and otherwise finds nothing to do.
  */
 public final class CallbackDispatcher implements Executor {
     private final World.Threads threads;
-    private final Executor own;
+    private final Executor worldExecutor;
     private final @Nullable Executor application;
-    private final Runnable take = this::take;
+    private final Runnable drain = this::drain;
 
-    /** The promise that was answered last, and by way of it those before; null when a task has taken them. */
+    /** The top of the linked stack of pending promises; null once a task has drained it. */
     private final AtomicReference<@Nullable Promise<?>> newest = new AtomicReference<>();
 
-    /** Whether promises may be waiting without a task, since no thread could be started. The next answer tries again. */
+    /** Whether promises may be pending without a task because no thread could start. The next {@link #add} retries. */
     private volatile boolean stranded;
 
     /** @param application runs the callbacks; null for the world's executor */
     public CallbackDispatcher(World.Threads threads, @Nullable Executor application) {
         this.threads = threads;
-        this.own = threads.dependents();
+        this.worldExecutor = threads.dependents();
         this.application = application;
     }
 
@@ -47,22 +48,22 @@ public final class CallbackDispatcher implements Executor {
         threads.beforeWait(future);
     }
 
-    /** Has a promise completed soon. Does not run what depends on it. Called once a promise. */
+    /** Queues a promise to be settled on another thread. Called at most once per promise. */
     void add(Promise<?> promise) {
-        Promise<?> before;
+        Promise<?> previous;
         do {
-            before = newest.get();
-            promise.before = before;
-        } while (!newest.compareAndSet(before, promise));
-        if (before == null || stranded) {
+            previous = newest.get();
+            promise.previous = previous;
+        } while (!newest.compareAndSet(previous, promise));
+        if (previous == null || stranded) {
             stranded = false;
-            if (!start(take)) {
+            if (!start(drain)) {
                 stranded = true;
             }
         }
     }
 
-    /** Has a promise completed that may have been added already. */
+    /** Schedules settling a promise that may already be queued. */
     void settle(Promise<?> promise) {
         if (!start(() -> deliver(promise))) {
             deliver(promise);
@@ -80,8 +81,8 @@ public final class CallbackDispatcher implements Executor {
     /** Hands a task to another thread; false if there is none. */
     private boolean start(Runnable task) {
         try {
-            own.execute(task);
-        } catch (RuntimeException | OutOfMemoryError refused) {
+            worldExecutor.execute(task);
+        } catch (RuntimeException | OutOfMemoryError rejected) {
             try {
                 threads.runToEnd("coracle-callback", task);
             } catch (OutOfMemoryError noThread) {
@@ -91,22 +92,22 @@ public final class CallbackDispatcher implements Executor {
         return true;
     }
 
-    private void take() {
+    private void drain() {
         List<Promise<?>> batch = new ArrayList<>();
         Promise<?> promise = newest.getAndSet(null);
         while (promise != null) {
             batch.add(promise);
-            Promise<?> before = promise.before;
-            promise.before = null;
-            promise = before;
+            Promise<?> previous = promise.previous;
+            promise.previous = null;
+            promise = previous;
         }
         Collections.reverse(batch);
-        work(batch, new AtomicInteger());
+        deliverBatch(batch, new AtomicInteger());
     }
 
-    private void work(List<Promise<?>> batch, AtomicInteger next) {
+    private void deliverBatch(List<Promise<?>> batch, AtomicInteger next) {
         if (next.get() < batch.size() - 1) {
-            start(() -> work(batch, next));
+            start(() -> deliverBatch(batch, next));
         }
         for (int i = next.getAndIncrement(); i < batch.size(); i = next.getAndIncrement()) {
             deliver(batch.get(i));
@@ -128,7 +129,7 @@ public final class CallbackDispatcher implements Executor {
         }
         try {
             ApplicationCode.run(application::execute, callback);
-        } catch (ApplicationCode.FailedException refused) {
+        } catch (ApplicationCode.FailedException rejected) {
             callback.run();
         }
     }

@@ -7,22 +7,22 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** A future that the application derives from a {@link Promise}. It can be awaited in a simulation, and avoids the common pool. */
+/** A future derived from a {@link Promise}. It can be awaited in a simulation, and avoids the common pool. */
 final class DerivedFuture<T extends @Nullable Object> extends CompletableFuture<T> {
-    private final CallbackDispatcher answers;
+    private final CallbackDispatcher dispatcher;
 
-    DerivedFuture(CallbackDispatcher answers) {
-        this.answers = answers;
+    DerivedFuture(CallbackDispatcher dispatcher) {
+        this.dispatcher = dispatcher;
     }
 
     @Override
     public <U> CompletableFuture<U> newIncompleteFuture() {
-        return new DerivedFuture<>(answers);
+        return new DerivedFuture<>(dispatcher);
     }
 
     @Override
     public Executor defaultExecutor() {
-        return answers;
+        return dispatcher;
     }
 
     @Override
@@ -45,7 +45,7 @@ final class DerivedFuture<T extends @Nullable Object> extends CompletableFuture<
 
     private void announceWait() {
         if (!isDone()) {
-            answers.beforeWait(this);
+            dispatcher.beforeWait(this);
         }
     }
 }

@@ -17,13 +17,14 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A future whose outcome is visible before its callbacks run. Completing a {@link CompletableFuture} runs its callbacks, which
- * neither a node's thread nor a thread that only waits or polls may do. So there are two steps: the node's thread <em>publishes</em>
- * the outcome, which all methods that wait or poll see at once, and {@link CallbackDispatcher} later <em>settles</em> the future. A future
- * without callbacks is settled by the first thread that looks at it.
+ * A future whose outcome is visible before its callbacks run. Completing a {@link CompletableFuture} runs its
+ * callbacks, which must not happen on a node thread or on a thread that only waits or polls. So there are two steps:
+ * the node thread <em>publishes</em> the outcome, which waiting and polling methods see at once, and
+ * {@link CallbackDispatcher} later <em>settles</em> the future. A future without callbacks is settled by the first
+ * thread that observes it.
  *
- * <p>A thread that starts or stops waiting announces that and then looks for an outcome; the node's thread publishes the outcome
- * and then looks for waiting threads. At least one of them sees the other.
+ * <p>A thread that starts or stops waiting records that and then checks for an outcome; the node thread publishes the
+ * outcome and then checks for waiters. At least one of them sees the other.
  */
 public class Promise<T extends @Nullable Object> extends CompletableFuture<T> {
     private static final VarHandle OUTCOME;
@@ -46,41 +47,41 @@ public class Promise<T extends @Nullable Object> extends CompletableFuture<T> {
 
     private record Failed(Throwable cause) {}
 
-    private final CallbackDispatcher answers;
+    private final CallbackDispatcher dispatcher;
 
     /** The value, {@link #NULL} or a {@link Failed}; null until it is published. Set once. */
     private volatile @Nullable Object outcome;
 
-    /** The first thread that waits, which needs no allocation. It has the future settled when it stops waiting. */
+    /** The first waiting thread, stored without allocation. When it stops waiting, it ensures the future is settled. */
     private volatile @Nullable Thread waiter;
 
     /** Releases all other waiting threads. Created by the first of them. */
     private volatile @Nullable CountDownLatch others;
 
-    /** The promise that was answered before. Belongs to {@link CallbackDispatcher}. */
+    /** The link in {@link CallbackDispatcher}'s stack of pending promises. */
     @Nullable
-    Promise<?> before;
+    Promise<?> previous;
 
-    Promise(CallbackDispatcher answers) {
-        this.answers = answers;
+    Promise(CallbackDispatcher dispatcher) {
+        this.dispatcher = dispatcher;
     }
 
     // ---- completing
 
     /** Publishes a value. Runs no callback. */
     public final void answer(T value) {
-        answered(value);
+        publishAndDispatch(value);
     }
 
     /** Publishes a failure. Runs no callback. */
     public final void fail(Throwable failure) {
-        answered(new Failed(failure));
+        publishAndDispatch(new Failed(failure));
     }
 
-    private void answered(@Nullable Object value) {
+    private void publishAndDispatch(@Nullable Object value) {
         // A waiter that is still registered will see the outcome; one that has left may have missed it.
         if (set(value) && !wake()) {
-            answers.add(this);
+            dispatcher.add(this);
         }
     }
 
@@ -95,7 +96,7 @@ public class Promise<T extends @Nullable Object> extends CompletableFuture<T> {
         return OUTCOME.compareAndSet(this, (Object) null, value == null ? NULL : value);
     }
 
-    /** Wakes all waiting threads, and tells whether the {@link #waiter} was among them. */
+    /** Wakes all waiting threads, and returns whether the {@link #waiter} was among them. */
     private boolean wake() {
         CountDownLatch latch = others;
         if (latch != null) {
@@ -115,9 +116,9 @@ public class Promise<T extends @Nullable Object> extends CompletableFuture<T> {
         }
     }
 
-    /** Has another thread settle the future. */
-    void settleElsewhere() {
-        answers.settle(this);
+    /** Settles the future on another thread. */
+    void settleAsync() {
+        dispatcher.settle(this);
     }
 
     @SuppressWarnings({"unchecked", "NullAway"}) // The value is null only where the type allows it.
@@ -156,18 +157,18 @@ public class Promise<T extends @Nullable Object> extends CompletableFuture<T> {
         if (outcome != null && !super.isDone()) {
             settle();
         }
-        return new DerivedFuture<>(answers);
+        return new DerivedFuture<>(dispatcher);
     }
 
     @Override
     public Executor defaultExecutor() {
-        return answers;
+        return dispatcher;
     }
 
     // ---- polling
 
-    /** Tells whether the outcome is published while callbacks still wait. Settles the future if it has none. */
-    private boolean awaitsCallbacks() {
+    /** Whether the outcome is published but callbacks are still pending. Settles the future if it has none. */
+    private boolean hasPendingCallbacks() {
         if (outcome == null || super.isDone()) {
             return false;
         }
@@ -185,25 +186,25 @@ public class Promise<T extends @Nullable Object> extends CompletableFuture<T> {
 
     @Override
     public boolean isDone() {
-        return awaitsCallbacks() || super.isDone();
+        return hasPendingCallbacks() || super.isDone();
     }
 
     @Override
     public boolean isCompletedExceptionally() {
-        return awaitsCallbacks() ? outcome instanceof Failed : super.isCompletedExceptionally();
+        return hasPendingCallbacks() ? outcome instanceof Failed : super.isCompletedExceptionally();
     }
 
     @Override
     public boolean isCancelled() {
-        return awaitsCallbacks() ? published().isCancelled() : super.isCancelled();
+        return hasPendingCallbacks() ? published().isCancelled() : super.isCancelled();
     }
 
     @Override
     public T getNow(T valueIfAbsent) {
-        return awaitsCallbacks() ? published().join() : super.getNow(valueIfAbsent);
+        return hasPendingCallbacks() ? published().join() : super.getNow(valueIfAbsent);
     }
 
-    /** Overrides the method of Java 19. NB: {@code state()} cannot be overridden, since Java 17 lacks its return type. */
+    /** Overrides a Java 19 method. NB: {@code state()} cannot be overridden, since Java 17 lacks its return type. */
     public T resultNow() {
         if (!isDone() || isCompletedExceptionally()) {
             throw new IllegalStateException("the future has no result");
@@ -211,7 +212,7 @@ public class Promise<T extends @Nullable Object> extends CompletableFuture<T> {
         return join();
     }
 
-    /** Overrides the method of Java 19. */
+    /** Overrides a Java 19 method. */
     public Throwable exceptionNow() {
         if (isCompletedExceptionally() && !isCancelled()) {
             try {
@@ -238,13 +239,13 @@ public class Promise<T extends @Nullable Object> extends CompletableFuture<T> {
         if (interrupted) {
             Thread.currentThread().interrupt();
         }
-        return awaitsCallbacks() ? published().join() : super.join();
+        return hasPendingCallbacks() ? published().join() : super.join();
     }
 
     @Override
     public T get() throws InterruptedException, ExecutionException {
         await(FOREVER);
-        return awaitsCallbacks() ? published().get() : super.get();
+        return hasPendingCallbacks() ? published().get() : super.get();
     }
 
     @Override
@@ -260,34 +261,34 @@ public class Promise<T extends @Nullable Object> extends CompletableFuture<T> {
         if (isDone()) {
             return;
         }
-        answers.beforeWait(this);
+        dispatcher.beforeWait(this);
         if (isDone()) {
             return;
         }
         Thread self = Thread.currentThread();
         if (self instanceof ForkJoinWorkerThread || !WAITER.compareAndSet(this, (Thread) null, self)) {
-            awaitAmongOthers(nanos);
+            awaitLatch(nanos);
             return;
         }
         try {
             park(nanos);
         } finally {
             waiter = null;
-            if (awaitsCallbacks()) {
-                settleElsewhere();
+            if (hasPendingCallbacks()) {
+                settleAsync();
             }
         }
     }
 
     private void park(long nanos) throws InterruptedException {
-        long beginNanos = nanos == FOREVER ? 0 : System.nanoTime();
-        long leftNanos = nanos;
-        while (outcome == null && leftNanos > 0) {
+        long startNanos = nanos == FOREVER ? 0 : System.nanoTime();
+        long remainingNanos = nanos;
+        while (outcome == null && remainingNanos > 0) {
             if (nanos == FOREVER) {
                 LockSupport.park(this);
             } else {
-                LockSupport.parkNanos(this, leftNanos);
-                leftNanos = nanos - (System.nanoTime() - beginNanos);
+                LockSupport.parkNanos(this, remainingNanos);
+                remainingNanos = nanos - (System.nanoTime() - startNanos);
             }
             if (Thread.interrupted()) {
                 throw new InterruptedException();
@@ -296,7 +297,7 @@ public class Promise<T extends @Nullable Object> extends CompletableFuture<T> {
     }
 
     /** Waits in a way that lets a fork-join pool replace the thread meanwhile. */
-    private void awaitAmongOthers(long nanos) throws InterruptedException {
+    private void awaitLatch(long nanos) throws InterruptedException {
         OTHERS.compareAndSet(this, (CountDownLatch) null, new CountDownLatch(1));
         CountDownLatch latch = Objects.requireNonNull(others);
         ForkJoinPool.managedBlock(new ForkJoinPool.ManagedBlocker() {

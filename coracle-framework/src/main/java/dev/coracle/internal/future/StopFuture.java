@@ -7,21 +7,21 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * The future of {@code Raft.stopped}. All callers share it, since a copy for each health check would accumulate for as long as
- * the member runs. So no caller can complete it, and a timeout applies to a copy.
+ * The future of {@code Raft.stopped}. All callers share it, since a copy per health check would leak until the member
+ * stops. Callers therefore cannot complete it, and timeouts apply to a copy.
  */
 public final class StopFuture extends Promise<StopReason> {
-    public StopFuture(CallbackDispatcher answers) {
-        super(answers);
-        // The JVM links the code that completes a future at its first use, which takes memory. A member that runs
-        // out of memory must still be able to report its end.
-        Promise<Boolean> first = answers.newPromise();
-        var unused = first.thenAccept(done -> {});
-        first.complete(true);
+    public StopFuture(CallbackDispatcher dispatcher) {
+        super(dispatcher);
+        // The JVM links the completion code on first use, which allocates. Do that now, so that a member that runs out
+        // of memory can still report that it stopped.
+        Promise<Boolean> warmUp = dispatcher.newPromise();
+        var unused = warmUp.thenAccept(done -> {});
+        warmUp.complete(true);
     }
 
     @Override
-    void settleElsewhere() {
+    void settleAsync() {
         // The thread that stops the member runs the callbacks, and keeps the process alive for them.
     }
 

@@ -7,10 +7,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A type that holds any number of elements: their number is the size. Sets and maps are written in the order of their
- * elements' bytes, since equal ones may iterate in different orders.
+ * A container, encoded as its element count and its elements. Sets and maps are sorted by their elements' bytes, since
+ * equal ones may iterate in different orders.
  *
- * @param <C> the type
+ * @param <C> the container type
  */
 final class ContainerType<C> extends ValueType.Reference {
     private final Function<C, @Nullable Object[]> elements;
@@ -20,10 +20,10 @@ final class ContainerType<C> extends ValueType.Reference {
     private final boolean sorted;
 
     /**
-     * Takes a container apart and puts it together again.
+     * Describes a container by its conversions to and from elements.
      *
-     * @param elements copies them, so that their number is certain whatever other threads do
-     * @param collector makes a container of a list, which it may keep
+     * @param elements copies the elements, so that other threads cannot change their count
+     * @param collector builds a container from a list, which it may keep
      * @param sorted whether equal containers may iterate in different orders
      */
     ContainerType(
@@ -59,7 +59,7 @@ final class ContainerType<C> extends ValueType.Reference {
 
     @Override
     Object readValue(int size, ValueReader in) {
-        // It grows with what is there, whatever the size promises.
+        // Not presized, since the size is untrusted.
         List<@Nullable Object> all = new ArrayList<>();
         for (int i = 0; i < size; i++) {
             all.add(reader.apply(in));
@@ -68,7 +68,7 @@ final class ContainerType<C> extends ValueType.Reference {
     }
 
     @Override
-    Object initial() {
+    Object defaultValue() {
         return collector.apply(new ArrayList<>());
     }
 }

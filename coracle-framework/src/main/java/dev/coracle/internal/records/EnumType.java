@@ -3,7 +3,7 @@ package dev.coracle.internal.records;
 import java.util.HashMap;
 import java.util.Map;
 
-/** An enum: the name of a constant as a text. */
+/** An enum, encoded as the constant's name. */
 public final class EnumType extends ValueType.Reference {
     private final Class<?> type;
     private final Map<String, Object> constants = new HashMap<>();
@@ -25,13 +25,13 @@ public final class EnumType extends ValueType.Reference {
         return constant(in.text(size));
     }
 
-    /** The constant of a name. */
+    /** Looks up a constant by name. */
     public Object constant(String name) {
         Object constant = constants.get(name);
         if (constant == null) {
-            throw new IllegalArgumentException(
-                    type.getSimpleName() + ": there is no constant " + name
-                            + ": update this node if a later version has it; a constant that was renamed or removed must come back");
+            throw new IllegalArgumentException(type.getSimpleName() + ": there is no constant " + name
+                    + ": update this node if a later version has it;"
+                    + " a renamed or removed constant must be restored");
         }
         return constant;
     }

@@ -4,12 +4,11 @@ import dev.coracle.Codec;
 import java.util.Objects;
 
 /**
- * Records and sealed interfaces of records, by {@link Codec#records}.
+ * The implementation of {@link Codec#records}, for records and sealed interfaces of records.
  *
- * <p>The bytes say no more than the types cannot know. There are two kinds of numbers: those of 64 bits, with the highest
- * byte first, and short ones, which are written in groups of seven bits with the lowest group first; the highest bit of a
- * byte says that another one follows. A size is the short number that is greater by one, so that 0 is left for {@code null}.
- * An integer is a short number, with 0, -1, 1, -2 as 0, 1, 2, 3.
+ * <p>The encoding omits everything that the Java types imply. Numbers are either 64 bits, big-endian, or LEB128
+ * varints. A <em>size</em> is stored plus one as a varint, which leaves 0 for {@code null}. An <em>integer</em> is a
+ * zigzag varint: 0, -1, 1, -2 become 0, 1, 2, 3.
  *
  * <table>
  *   <caption>The bytes of each type</caption>
@@ -20,21 +19,22 @@ import java.util.Objects;
  *   <tr><td>a box</td><td>size 0, and the primitive value</td></tr>
  *   <tr><td>{@code String}</td><td>size, and UTF-8</td></tr>
  *   <tr><td>{@code byte[]}</td><td>size, and the bytes</td></tr>
- *   <tr><td>{@code BigInteger}</td><td>size, and the bytes of its two's complement, the highest first</td></tr>
- *   <tr><td>{@code BigDecimal}</td><td>the unscaled value as a {@code BigInteger}, and the scale as an integer</td></tr>
+ *   <tr><td>{@code BigInteger}</td><td>size, and its big-endian two's complement</td></tr>
+ *   <tr><td>{@code BigDecimal}</td><td>the unscaled {@code BigInteger}, and the scale as an integer</td></tr>
  *   <tr><td>{@code Instant}, {@code Duration}</td><td>size 0, and the integers of seconds and nanoseconds</td></tr>
  *   <tr><td>{@code LocalDate}</td><td>size 0, and the integer of days since 1970-01-01</td></tr>
  *   <tr><td>{@code UUID}</td><td>size 0, and two times 64 bits</td></tr>
  *   <tr><td>{@code List}</td><td>size, and the elements</td></tr>
- *   <tr><td>{@code Set}</td><td>size, and the elements in the order of their bytes, which are compared unsigned</td></tr>
+ *   <tr><td>{@code Set}</td><td>size, and the elements sorted by their unsigned bytes</td></tr>
  *   <tr><td>{@code Map}</td><td>as a set of entries, each a key and a value</td></tr>
  *   <tr><td>{@code Optional}</td><td>as a list of at most one element</td></tr>
  *   <tr><td>an enum</td><td>the name of the constant as a {@code String}</td></tr>
- *   <tr><td>a record</td><td>size, and so many of its components; those behind them have their initial values</td></tr>
- *   <tr><td>a sealed interface</td><td>the simple name of the record or enum as a {@code String}, and the value</td></tr>
+ *   <tr><td>a record</td><td>size, and that many components; the rest have their default values</td></tr>
+ *   <tr><td>a sealed interface</td><td>the record's or enum's simple name as a {@code String},
+ *       and the value</td></tr>
  * </table>
  *
- * <p>Bytes that begin with 0 are kept for a later format: the value as a whole is never {@code null}.
+ * <p>A leading 0 is reserved for a future format: the top-level value is never {@code null}.
  */
 public final class RecordCodec<T> implements Codec<T> {
     private final Class<T> type;

@@ -12,8 +12,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record: its components in their order, whose number is the size. Those at the end that have the initial values of
- * their types are left out, so that versions which do not know them yet can read the rest.
+ * A record, encoded as a component count and the components in order. Trailing components with default values are
+ * omitted, so that older versions that lack them can read the rest.
  */
 final class RecordType extends ValueType.Reference {
     private static final MethodHandles.Lookup LOOKUP = MethodHandles.lookup();
@@ -24,7 +24,7 @@ final class RecordType extends ValueType.Reference {
     private final ValueType[] types;
     private final MethodHandle[] accessors;
 
-    /** From an array with the values of all components. */
+    /** Takes an array of all component values. */
     private final MethodHandle constructor;
 
     RecordType(Class<?> type) {
@@ -51,7 +51,7 @@ final class RecordType extends ValueType.Reference {
     private <M extends AccessibleObject> M accessible(M member) {
         if (!member.trySetAccessible()) {
             Module here = RecordType.class.getModule();
-            throw new IllegalArgumentException(type.getSimpleName() + ": its module must let it be read, by \"opens "
+            throw new IllegalArgumentException(type.getSimpleName() + ": its module must allow reflection with \"opens "
                     + type.getPackageName() + (here.isNamed() ? " to " + here.getName() : "")
                     + ";\" in the module-info of "
                     + type.getModule().getName());
@@ -59,10 +59,10 @@ final class RecordType extends ValueType.Reference {
         return member;
     }
 
-    /** Finds the types of the components, which may contain this one. */
-    void resolve(ValueTypes all) {
+    /** Resolves the component types, which may refer back to this one. */
+    void resolve(ValueTypes resolver) {
         for (int i = 0; i < types.length; i++) {
-            types[i] = all.of(components[i].getGenericType(), name(i));
+            types[i] = resolver.of(components[i].getGenericType(), name(i));
         }
     }
 
@@ -77,7 +77,7 @@ final class RecordType extends ValueType.Reference {
             values[i] = call(accessors[i], value);
         }
         int count = types.length;
-        while (count > 0 && types[count - 1].isInitial(values[count - 1])) {
+        while (count > 0 && types[count - 1].isDefault(values[count - 1])) {
             count--;
         }
         out.enter();
@@ -102,7 +102,7 @@ final class RecordType extends ValueType.Reference {
         @Nullable Object[] values = new Object[types.length];
         for (int i = 0; i < types.length; i++) {
             try {
-                values[i] = i < size ? types[i].read(in) : types[i].initial();
+                values[i] = i < size ? types[i].read(in) : types[i].defaultValue();
             } catch (RuntimeException e) {
                 throw new IllegalArgumentException(name(i) + ": " + e.getMessage(), e);
             }
@@ -112,7 +112,7 @@ final class RecordType extends ValueType.Reference {
             return Objects.requireNonNull(call(constructor, values));
         } catch (RuntimeException e) {
             throw new IllegalArgumentException(
-                    type.getSimpleName() + ": its constructor refuses what was read: " + e, e);
+                    type.getSimpleName() + ": its constructor rejected the decoded values: " + e, e);
         }
     }
 

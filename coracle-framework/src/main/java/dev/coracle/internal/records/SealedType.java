@@ -4,8 +4,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * A sealed interface: the simple name of a value's type as a text, and the value. Sealed interfaces that it permits do not
- * show in the bytes, only their records and enums.
+ * A sealed interface, encoded as the simple name of the value's type and the value. Intermediate sealed interfaces do
+ * not appear in the encoding, only their records and enums.
  */
 final class SealedType extends ValueType.Reference {
     private record Permitted(String name, ValueType type) {}
@@ -18,28 +18,28 @@ final class SealedType extends ValueType.Reference {
         this.type = type;
     }
 
-    /** Finds the permitted types, which may contain this one. */
+    /** Resolves the permitted types, which may refer back to this one. */
     void resolve(ValueTypes types) {
         permit(type, types);
     }
 
     private void permit(Class<?> parent, ValueTypes types) {
-        for (Class<?> each : parent.getPermittedSubclasses()) {
-            if (each.isInterface() && each.isSealed()) {
-                permit(each, types);
+        for (Class<?> subtype : parent.getPermittedSubclasses()) {
+            if (subtype.isInterface() && subtype.isSealed()) {
+                permit(subtype, types);
                 continue;
             }
-            String name = each.getSimpleName();
-            if (!each.isRecord() && !each.isEnum()) {
-                throw new IllegalArgumentException(parent.getSimpleName() + ": it permits " + each.getTypeName()
+            String name = subtype.getSimpleName();
+            if (!subtype.isRecord() && !subtype.isEnum()) {
+                throw new IllegalArgumentException(parent.getSimpleName() + ": it permits " + subtype.getTypeName()
                         + ", which must be a record, an enum or a sealed interface");
             }
-            Permitted permitted = new Permitted(name, types.of(each, name));
+            Permitted permitted = new Permitted(name, types.of(subtype, name));
             // Several interfaces may permit the same type.
-            boolean first = byClass.putIfAbsent(each, permitted) == null;
+            boolean first = byClass.putIfAbsent(subtype, permitted) == null;
             if (first && byName.put(name, permitted) != null) {
                 throw new IllegalArgumentException(type.getSimpleName() + ": it permits two types with the name " + name
-                        + ", by which values are told apart: rename one");
+                        + ", which identifies them in the encoding: rename one");
             }
         }
     }
@@ -61,13 +61,12 @@ final class SealedType extends ValueType.Reference {
         String name = in.text(size);
         Permitted permitted = byName.get(name);
         if (permitted == null) {
-            throw new IllegalArgumentException(
-                    type.getSimpleName() + ": there is no type " + name
-                            + ": update this node if a later version has it; a type that was renamed or removed must come back");
+            throw new IllegalArgumentException(type.getSimpleName() + ": there is no type " + name
+                    + ": update this node if a later version has it; a renamed or removed type must be restored");
         }
         Object value = permitted.type().read(in);
         if (value == null) {
-            throw new IllegalArgumentException(name + ": null has no type");
+            throw new IllegalArgumentException(name + ": a value with a type name must not be null");
         }
         return value;
     }

@@ -4,7 +4,10 @@ import dev.coracle.Codec;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/** Reads what a {@link ValueWriter} wrote, and trusts none of it: bad bytes are an {@link IllegalArgumentException}. */
+/**
+ * Reads untrusted bytes in the encoding of {@link ValueWriter}. Throws {@link IllegalArgumentException} if they are
+ * invalid.
+ */
 public final class ValueReader {
     private final byte[] bytes;
     private int position;
@@ -14,22 +17,22 @@ public final class ValueReader {
         this.bytes = bytes;
     }
 
-    /** Begins a record inside those that were begun. */
+    /** Enters a nested record. */
     void enter() {
         if (++depth > ValueWriter.MAX_DEPTH) {
             throw new IllegalArgumentException(
-                    "more than " + ValueWriter.MAX_DEPTH + " records stand in each other: the bytes are damaged");
+                    "more than " + ValueWriter.MAX_DEPTH + " records are nested: the bytes are damaged");
         }
     }
 
-    /** Ends the record that was begun last. */
+    /** Leaves the innermost record. */
     void leave() {
         depth--;
     }
 
     byte int8() {
         if (position == bytes.length) {
-            throw new IllegalArgumentException("the bytes end in it");
+            throw new IllegalArgumentException("unexpected end of input");
         }
         return bytes[position++];
     }
@@ -42,12 +45,12 @@ public final class ValueReader {
         return value;
     }
 
-    /** A number of any sign, from {@code least} to {@code most}. */
-    long number(long least, long most) {
+    /** Reads a signed number between {@code min} and {@code max}, inclusive. */
+    long number(long min, long max) {
         long raw = unsigned();
         long value = raw >>> 1 ^ -(raw & 1);
-        if (value < least || value > most) {
-            throw new IllegalArgumentException(value + " must be from " + least + " to " + most
+        if (value < min || value > max) {
+            throw new IllegalArgumentException(value + " must be from " + min + " to " + max
                     + ": update this node if a later version has a wider type here");
         }
         return value;
@@ -65,27 +68,27 @@ public final class ValueReader {
         throw new IllegalArgumentException("a number has more than 10 bytes");
     }
 
-    /** The size of a value; -1 for {@code null}. Each unit of it takes a byte at least, so the bytes that are left bound it. */
+    /** Reads a size; -1 for {@code null}. Each unit takes at least one byte, so the remaining input bounds it. */
     int size() {
         long size = unsigned() - 1;
-        int left = bytes.length - position;
-        if (size < -1 || size > left) {
+        int remaining = bytes.length - position;
+        if (size < -1 || size > remaining) {
             throw new IllegalArgumentException(
-                    "a size of " + Long.toUnsignedString(size) + " does not fit the " + left + " bytes that are left");
+                    "a size of " + Long.toUnsignedString(size) + " does not fit the " + remaining + " remaining bytes");
         }
         return (int) size;
     }
 
-    /** Bytes whose size was read. */
+    /** Reads bytes whose size was already read. */
     byte[] raw(int size) {
         if (size > bytes.length - position) {
-            throw new IllegalArgumentException("the bytes end in it");
+            throw new IllegalArgumentException("unexpected end of input");
         }
         position += size;
         return Arrays.copyOfRange(bytes, position - size, position);
     }
 
-    /** A text whose size was read. */
+    /** Reads a string whose size was already read. */
     String text(int size) {
         for (int i = 0; i < size; i++) {
             if (bytes[position + i] < 0) {
@@ -96,10 +99,10 @@ public final class ValueReader {
         return new String(bytes, position - size, size, StandardCharsets.US_ASCII);
     }
 
-    /** Bytes with their size. */
+    /** Reads a size and that many bytes. */
     public byte[] bytes() {
         int size = size();
-        ValueTypes.require(size >= 0, "there must be no null");
+        ValueTypes.require(size >= 0, "null is not allowed");
         return raw(size);
     }
 

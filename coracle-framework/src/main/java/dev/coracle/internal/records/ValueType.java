@@ -5,31 +5,30 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** How the values of one Java type are written and read by a {@link RecordCodec}. */
+/** The encoding of one Java type in a {@link RecordCodec}. */
 abstract class ValueType {
     abstract void write(@Nullable Object value, ValueWriter out);
 
-    /** @throws RuntimeException if the bytes are none of a value */
+    /** @throws RuntimeException if the bytes are invalid */
     abstract @Nullable Object read(ValueReader in);
 
-    /** What a component of this type has where the bytes are older than the component. */
-    abstract @Nullable Object initial();
+    /** The value of a component that is missing from the input, such as one added after the input was written. */
+    abstract @Nullable Object defaultValue();
 
-    /** Tells whether a value is equal to the initial one. */
-    final boolean isInitial(@Nullable Object value) {
-        return Objects.equals(initial(), value);
+    final boolean isDefault(@Nullable Object value) {
+        return Objects.equals(defaultValue(), value);
     }
 
-    /** A primitive type, whose bytes are those of the value alone. */
+    /** A primitive type, encoded without a size. */
     static final class Primitive<T> extends ValueType {
         private final BiConsumer<ValueWriter, T> writer;
         private final Function<ValueReader, T> reader;
-        private final T initial;
+        private final T defaultValue;
 
-        Primitive(T initial, BiConsumer<ValueWriter, T> writer, Function<ValueReader, T> reader) {
+        Primitive(T defaultValue, BiConsumer<ValueWriter, T> writer, Function<ValueReader, T> reader) {
             this.writer = writer;
             this.reader = reader;
-            this.initial = initial;
+            this.defaultValue = defaultValue;
         }
 
         @Override
@@ -44,14 +43,14 @@ abstract class ValueType {
         }
 
         @Override
-        T initial() {
-            return initial;
+        T defaultValue() {
+            return defaultValue;
         }
     }
 
-    /** A type with {@code null}: each value begins with its size, by {@link ValueWriter#size}. */
+    /** A nullable type. Each value starts with a {@link ValueWriter#size size}. */
     abstract static class Reference extends ValueType {
-        /** Writes a value from its size on. */
+        /** Writes a value, including its size. */
         abstract void writeValue(Object value, ValueWriter out);
 
         /** Reads a value whose size was read. */
@@ -74,12 +73,12 @@ abstract class ValueType {
 
         @Override
         @Nullable
-        Object initial() {
+        Object defaultValue() {
             return null;
         }
     }
 
-    /** A type of the JDK whose values have a size. */
+    /** A JDK type whose values have a size. */
     static final class Sized<T> extends Reference {
         /** Reads a value whose size was read. */
         interface Reader<T> {
@@ -94,7 +93,7 @@ abstract class ValueType {
             this.reader = reader;
         }
 
-        /** A type whose values need no size: it is 0. */
+        /** A type with a fixed layout, whose size is always written as 0. */
         static <T> Sized<T> fixed(BiConsumer<ValueWriter, T> writer, Function<ValueReader, T> reader) {
             return new Sized<>(
                     (out, value) -> {

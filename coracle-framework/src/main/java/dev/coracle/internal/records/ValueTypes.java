@@ -21,14 +21,13 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Finds out how the values of a Java type are written and read, once for each class. */
+/** Resolves Java types to their encodings, once per class. */
 final class ValueTypes {
-    private static final String ALLOWED =
-            "a primitive type or its box, String, byte[], BigDecimal, BigInteger, Instant,"
-                    + " Duration, LocalDate, UUID, an enum, a record, a sealed interface that permits records and enums, or a List,"
-                    + " Set, Map or Optional of these";
+    private static final String ALLOWED = "a primitive type or its box, String, byte[], BigDecimal, BigInteger,"
+            + " Instant, Duration, LocalDate, UUID, an enum, a record, a sealed interface that permits records and"
+            + " enums, or a List, Set, Map or Optional of these";
 
-    private static final Map<Class<?>, ValueType> OF_JDK = new HashMap<>();
+    private static final Map<Class<?>, ValueType> JDK_TYPES = new HashMap<>();
 
     static {
         number(byte.class, Byte.class, (byte) 0, (out, value) -> out.number(value), in ->
@@ -46,7 +45,7 @@ final class ValueTypes {
                 false,
                 (out, value) -> out.number(value ? 1 : 0),
                 in -> in.number(0, 1) == 1);
-        // Every NaN is equal to every other, so all of them are written as one.
+        // All NaNs are equal, so they share one encoding.
         number(float.class, Float.class, 0f, (out, value) -> out.int64(Double.doubleToLongBits(value)), in -> {
             double value = Double.longBitsToDouble(in.int64());
             require(Double.compare((float) value, value) == 0, value + " does not fit a float");
@@ -59,13 +58,13 @@ final class ValueTypes {
                 (out, value) -> out.int64(Double.doubleToLongBits(value)),
                 in -> Double.longBitsToDouble(in.int64()));
 
-        OF_JDK.put(String.class, new ValueType.Sized<>(ValueWriter::text, (size, in) -> in.text(size)));
-        OF_JDK.put(byte[].class, new ValueType.Sized<>(ValueWriter::bytes, (size, in) -> in.raw(size)));
-        OF_JDK.put(
+        JDK_TYPES.put(String.class, new ValueType.Sized<>(ValueWriter::text, (size, in) -> in.text(size)));
+        JDK_TYPES.put(byte[].class, new ValueType.Sized<>(ValueWriter::bytes, (size, in) -> in.raw(size)));
+        JDK_TYPES.put(
                 BigInteger.class,
                 new ValueType.Sized<BigInteger>(
                         (out, value) -> out.bytes(value.toByteArray()), (size, in) -> new BigInteger(in.raw(size))));
-        OF_JDK.put(
+        JDK_TYPES.put(
                 BigDecimal.class,
                 new ValueType.Sized<BigDecimal>(
                         (out, value) -> {
@@ -74,7 +73,7 @@ final class ValueTypes {
                         },
                         (size, in) -> new BigDecimal(
                                 new BigInteger(in.raw(size)), (int) in.number(Integer.MIN_VALUE, Integer.MAX_VALUE))));
-        OF_JDK.put(
+        JDK_TYPES.put(
                 Instant.class,
                 ValueType.Sized.<Instant>fixed(
                         (out, value) -> {
@@ -82,7 +81,7 @@ final class ValueTypes {
                             out.number(value.getNano());
                         },
                         in -> Instant.ofEpochSecond(in.number(Long.MIN_VALUE, Long.MAX_VALUE), nanos(in))));
-        OF_JDK.put(
+        JDK_TYPES.put(
                 Duration.class,
                 ValueType.Sized.<Duration>fixed(
                         (out, value) -> {
@@ -90,12 +89,12 @@ final class ValueTypes {
                             out.number(value.getNano());
                         },
                         in -> Duration.ofSeconds(in.number(Long.MIN_VALUE, Long.MAX_VALUE), nanos(in))));
-        OF_JDK.put(
+        JDK_TYPES.put(
                 LocalDate.class,
                 ValueType.Sized.<LocalDate>fixed(
                         (out, value) -> out.number(value.toEpochDay()),
                         in -> LocalDate.ofEpochDay(in.number(Long.MIN_VALUE, Long.MAX_VALUE))));
-        OF_JDK.put(
+        JDK_TYPES.put(
                 UUID.class,
                 ValueType.Sized.<UUID>fixed(
                         (out, value) -> {
@@ -105,28 +104,28 @@ final class ValueTypes {
                         in -> new UUID(in.int64(), in.int64())));
     }
 
+    /** Records, sealed interfaces and enums. Each is added before its parts, so that recursive types resolve. */
+    private final Map<Class<?>, ValueType> resolved = new HashMap<>();
+
     private static <T> void number(
             Class<T> primitive,
             Class<T> box,
             T initial,
             BiConsumer<ValueWriter, T> writer,
             Function<ValueReader, T> reader) {
-        OF_JDK.put(primitive, new ValueType.Primitive<>(initial, writer, reader));
-        OF_JDK.put(box, ValueType.Sized.fixed(writer, reader));
+        JDK_TYPES.put(primitive, new ValueType.Primitive<>(initial, writer, reader));
+        JDK_TYPES.put(box, ValueType.Sized.fixed(writer, reader));
     }
 
     private static long nanos(ValueReader in) {
         return in.number(0, 999_999_999);
     }
 
-    /** Records, sealed interfaces and enums; those that contain themselves are found here while they are being made. */
-    private final Map<Class<?>, ValueType> made = new HashMap<>();
-
     /**
-     * The type of a component, of an element or of a value as a whole.
+     * Resolves the type of a component, element or top-level value.
      *
-     * @param where how errors call it
-     * @throws IllegalArgumentException if its values cannot be written
+     * @param where its name in error messages
+     * @throws IllegalArgumentException if the type is not supported
      */
     ValueType of(Type type, String where) {
         if (type instanceof Class<?> known) {
@@ -151,41 +150,40 @@ final class ValueTypes {
             }
             return of(generic.getRawType(), where);
         }
-        throw refused(type, where);
+        throw unsupported(type, where);
     }
 
     private ValueType of(Class<?> type, String where) {
-        ValueType known = OF_JDK.getOrDefault(type, made.get(type));
+        ValueType known = JDK_TYPES.getOrDefault(type, resolved.get(type));
         if (known != null) {
             return known;
         }
         if (type.isEnum()) {
             ValueType constants = new EnumType(type);
-            made.put(type, constants);
+            resolved.put(type, constants);
             return constants;
         }
         if (type.isRecord()) {
             RecordType components = new RecordType(type);
-            made.put(type, components);
+            resolved.put(type, components);
             components.resolve(this);
             return components;
         }
         if (type.isInterface() && type.isSealed()) {
             SealedType permitted = new SealedType(type);
-            made.put(type, permitted);
+            resolved.put(type, permitted);
             permitted.resolve(this);
             return permitted;
         }
-        throw refused(type, where);
+        throw unsupported(type, where);
     }
 
-    private static IllegalArgumentException refused(Type type, String where) {
-        return new IllegalArgumentException(
-                where + ": " + type.getTypeName() + " cannot be encoded; allowed are " + ALLOWED);
+    private static IllegalArgumentException unsupported(Type type, String where) {
+        return new IllegalArgumentException(where + ": " + type.getTypeName() + " cannot be encoded; use " + ALLOWED);
     }
 
-    static void require(boolean holds, String rule) {
-        if (!holds) {
+    static void require(boolean condition, String rule) {
+        if (!condition) {
             throw new IllegalArgumentException(rule);
         }
     }
@@ -206,7 +204,7 @@ final class ValueTypes {
                 (each, out) -> element.write(each, out),
                 element::read,
                 elements -> {
-                    require(elements.size() <= 1, elements.size() + " values must be at most 1");
+                    require(elements.size() <= 1, "an Optional cannot hold " + elements.size() + " values");
                     return Optional.ofNullable(elements.isEmpty() ? null : elements.get(0));
                 },
                 false);

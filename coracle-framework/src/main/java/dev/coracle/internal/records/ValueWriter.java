@@ -4,29 +4,29 @@ import dev.coracle.Codec;
 import java.util.Arrays;
 
 /**
- * Writes the values of a {@link RecordCodec}. Numbers take as many bytes as their size needs, seven bits in each with the
- * lowest first, and the highest bit of a byte says that another one follows (LEB128).
+ * Writes the values of a {@link RecordCodec}. Varints are LEB128: seven bits per byte, lowest first, with the high bit
+ * set if another byte follows.
  */
 public final class ValueWriter {
-    /** How many records may stand in each other; trees of them would exhaust the stack. */
+    /** The maximum nesting of records, which prevents a stack overflow. */
     static final int MAX_DEPTH = 100;
 
-    /** The longest array of every JVM. */
+    /** The largest array length that every JVM supports. */
     private static final int MAX_BYTES = Integer.MAX_VALUE - 8;
 
     private byte[] bytes = new byte[64];
     private int length;
     private int depth;
 
-    /** Begins a record inside those that were begun. */
+    /** Enters a nested record. */
     void enter() {
         if (++depth > MAX_DEPTH) {
             throw new IllegalArgumentException(
-                    "more than " + MAX_DEPTH + " records stand in each other; a List holds a long chain");
+                    "more than " + MAX_DEPTH + " records are nested; use a List for a long chain");
         }
     }
 
-    /** Ends the record that was begun last. */
+    /** Leaves the innermost record. */
     void leave() {
         depth--;
     }
@@ -36,7 +36,7 @@ public final class ValueWriter {
         bytes[length++] = (byte) value;
     }
 
-    /** Eight bytes with the highest first. */
+    /** Writes eight bytes, big-endian. */
     void int64(long value) {
         reserve(Long.BYTES);
         for (int shift = 56; shift >= 0; shift -= 8) {
@@ -44,7 +44,7 @@ public final class ValueWriter {
         }
     }
 
-    /** A number of any sign: 0, -1, 1, -2 are written as 0, 1, 2, 3. */
+    /** Writes a zigzag varint: 0, -1, 1, -2 become 0, 1, 2, 3. */
     void number(long value) {
         unsigned(value << 1 ^ value >> 63);
     }
@@ -59,12 +59,12 @@ public final class ValueWriter {
         bytes[length++] = (byte) rest;
     }
 
-    /** What every value of a reference type begins with: one more than its size, or 0 for {@code null}, whose size is -1. */
+    /** Writes the prefix of a nullable value: its size plus one. The size of {@code null} is -1. */
     void size(int size) {
         unsigned(size + 1L);
     }
 
-    /** Bytes without their size. */
+    /** Writes bytes without their size. */
     void raw(byte[] value) {
         reserve(value.length);
         System.arraycopy(value, 0, bytes, length, value.length);
@@ -76,7 +76,7 @@ public final class ValueWriter {
         raw(value);
     }
 
-    /** A text as UTF-8, with its size. */
+    /** Writes a string as UTF-8, with its size. */
     void text(String value) {
         int start = length;
         int characters = value.length();
@@ -85,7 +85,7 @@ public final class ValueWriter {
         for (int i = 0; i < characters; i++) {
             char character = value.charAt(i);
             if (character >= 0x80) {
-                // Not ASCII: its size in bytes is another one.
+                // Not ASCII, so the size written above is wrong.
                 length = start;
                 bytes(Codec.utf8().encode(value));
                 return;
@@ -94,28 +94,28 @@ public final class ValueWriter {
         }
     }
 
-    /** How many bytes there are by now. */
+    /** The number of bytes written so far. */
     int position() {
         return length;
     }
 
     /**
-     * Brings what was written last into the order of its bytes.
+     * Sorts the most recently written elements by their bytes.
      *
-     * @param start where its first piece begins
-     * @param ends where each piece ends, and the next one begins
+     * @param start the offset of the first element
+     * @param ends the end offset of each element, where the next one starts
      */
     void sort(int start, int[] ends) {
-        byte[][] pieces = new byte[ends.length][];
+        byte[][] elements = new byte[ends.length][];
         int from = start;
         for (int i = 0; i < ends.length; i++) {
-            pieces[i] = Arrays.copyOfRange(bytes, from, ends[i]);
+            elements[i] = Arrays.copyOfRange(bytes, from, ends[i]);
             from = ends[i];
         }
-        Arrays.sort(pieces, Arrays::compareUnsigned);
+        Arrays.sort(elements, Arrays::compareUnsigned);
         length = start;
-        for (byte[] piece : pieces) {
-            raw(piece);
+        for (byte[] element : elements) {
+            raw(element);
         }
     }
 

@@ -22,35 +22,35 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** How a member is to run: what a {@code RaftBuilder} collects. Not changed any more once a member runs by it. */
+/** A member's settings, collected by {@code RaftBuilder}. Not modified once the member runs. */
 public final class Settings<C, R extends @Nullable Object, S extends StateMachine<C, R>> implements Cloneable {
     /** How an empty directory becomes a member. */
     public sealed interface Mode {
-        /** As the only member of a new cluster, unless a companion at one of the addresses has a cluster already. */
+        /** Creates a single-member cluster, unless a node at one of these addresses already has a cluster. */
         record Create(List<String> companions) implements Mode {}
 
-        /** As a new member of a cluster that others run. */
+        /** Joins an existing cluster. */
         record Join(List<String> addresses) implements Mode {}
 
-        /** As one of the members of a new cluster that all start with the same list. */
+        /** Creates a cluster whose members all start with the same list. */
         record Listed(List<Member> members) implements Mode {}
     }
 
-    /** Joining takes several requests, an election perhaps, and a snapshot. */
+    /** The start timeout, in request timeouts. Joining takes several requests, a snapshot, and possibly an election. */
     private static final int START_TIMEOUTS = 6;
 
-    /** The most bytes of a message that a node of raftify takes, less what a message has besides its entries. */
+    /** raftify's message size limit, minus room for the fields around the entries. */
     private static final int MAX_RAFT_RS_ENTRY_BYTES = (4 << 20) - (64 << 10);
 
     public final S machine;
 
-    /** What the node applies commands to: {@link #machine}, or an observer in front of it. */
+    /** The target of commands: {@link #machine}, or an observer that wraps it. */
     public StateMachine<C, R> applied;
 
     public final Codec<C> commands;
     public final Codec<R> results;
 
-    /** How texts call a setting, by the name of its method in {@code RaftBuilder}. */
+    /** Maps a {@code RaftBuilder} method name to the setting's name in error messages. */
     public UnaryOperator<String> names = UnaryOperator.identity();
 
     public String raftAddress = "";
@@ -65,12 +65,12 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
 
     public Mode mode = new Mode.Create(List.of());
 
-    /** Null leaves it to the cluster that is joined; a new one is native. */
+    /** Null adopts the dialect of the joined cluster; a new cluster is native. */
     public @Nullable Dialect dialect;
 
     public long id;
 
-    /** The member whose place this one takes when it joins; 0 for none. */
+    /** The member that this one replaces when it joins; 0 for none. */
     public long replaces;
 
     /** Whether this member stays a learner when it joins. */
@@ -84,7 +84,7 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
     public int electionTicks = 10;
     public int heartbeatTicks = 1;
 
-    /** 0 leaves it to the node, whose default also waits for the log to grow. */
+    /** 0 selects the node's default, which also waits for the log to grow. */
     public long snapshotEntries;
 
     public long snapshotBytes = 64 << 20;
@@ -99,7 +99,7 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
     public long maxPendingBytes = 64 << 20;
     public boolean requireData;
 
-    /** The cluster whose calls do not stop this founder; 0 for none. */
+    /** A cluster whose calls do not stop this member from founding its own; 0 for none. */
     public long ignoreCluster;
 
     public StorageObserver storageObserver = StorageObserver.NONE;
@@ -130,19 +130,19 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
         this.results = results;
     }
 
-    /** How texts call a setting. */
+    /** A setting's name in error messages. */
     public String name(String setting) {
         return names.apply(setting);
     }
 
-    /** Checks a value. */
-    public void require(boolean holds, String setting, Object value, String rule) {
-        if (!holds) {
+    /** Rejects a setting's value unless the condition holds. */
+    public void require(boolean condition, String setting, Object value, String rule) {
+        if (!condition) {
             throw new IllegalArgumentException(name(setting) + ": " + value + " " + rule);
         }
     }
 
-    /** These settings as they are now. */
+    /** A shallow copy. */
     @SuppressWarnings("unchecked") // A clone has its original's type.
     public Settings<C, R, S> copy() {
         try {
@@ -152,7 +152,7 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
         }
     }
 
-    /** Checks what can only be checked of the whole. */
+    /** Validates the constraints between settings. */
     public void check() {
         require(!raftAddress.isEmpty(), "raftAddress", "\"\"", "must be given, as host:port");
         HostAndPort.require(name("raftAddress"), raftAddress, 0);
@@ -181,7 +181,7 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
                 !certificateRoles || serverCredentials != null,
                 "certificateRoles",
                 true,
-                "must be given with " + name("tls") + ": certificates are shown there alone");
+                "must be given with " + name("tls") + ": certificates are only presented over TLS");
         require(replaces == 0 || mode instanceof Mode.Join, "replaces", replaces, "must be given with " + name("join"));
         require(!learner || mode instanceof Mode.Join, "learner", true, "must be given with " + name("join"));
         if (dialect == Dialect.RAFT_RS) {
@@ -190,21 +190,21 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
                     "maxEntryBytes",
                     maxEntryBytes,
                     "must be at most " + MAX_RAFT_RS_ENTRY_BYTES
-                            + " in a cluster of raft-rs's dialect: raftify's nodes take no longer messages");
+                            + " in a cluster of raft-rs's dialect: raftify nodes reject larger messages");
         }
         require(
                 electionTicks > heartbeatTicks && heartbeatTicks > 0,
                 "electionTicks",
                 electionTicks,
-                "must be greater than " + name("heartbeatTicks") + " " + heartbeatTicks + ", and that greater than 0");
+                "must be greater than " + name("heartbeatTicks") + " " + heartbeatTicks + ", which must be positive");
         require(
                 maxPendingBytes >= maxEntryBytes + 256L,
                 "maxPendingBytes",
                 maxPendingBytes,
-                "must be at least " + name("maxEntryBytes") + " " + maxEntryBytes + " and 256");
+                "must be at least " + name("maxEntryBytes") + " " + maxEntryBytes + " plus 256");
     }
 
-    /** Where the start says that other members may listen. */
+    /** The configured addresses at which other members may listen. */
     public List<String> namedAddresses() {
         if (mode instanceof Mode.Join join) {
             return join.addresses();
@@ -214,7 +214,7 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
                 : ((Mode.Create) mode).companions();
     }
 
-    /** How long joining may take. */
+    /** The timeout for joining. */
     public long startTimeoutNanos() {
         return requestTimeout.multipliedBy(START_TIMEOUTS).toNanos();
     }

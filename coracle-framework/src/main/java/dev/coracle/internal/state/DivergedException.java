@@ -1,10 +1,10 @@
 package dev.coracle.internal.state;
 
-/** This member has applied something else than the others. The text says what differs where, and what to do. */
+/** This member applied different entries than the others. The message gives the index, the hashes and advice. */
 public final class DivergedException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    DivergedException(String text) {
-        super(text);
+    DivergedException(String message) {
+        super(message);
     }
 }

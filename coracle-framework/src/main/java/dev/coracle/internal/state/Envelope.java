@@ -7,36 +7,24 @@ import dev.coracle.internal.bytes.ByteWriter;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
-/**
- * What an entry of a native cluster holds. Its first byte tells the kind; the rest is the application's command, or one
- * of the framework's own.
- */
+/** The data of an entry in the native dialect: a kind byte, then an application or framework command. */
 public sealed interface Envelope {
-    /** The kind of a command of the application. */
+    /** The kind byte of an application command. */
     int COMMAND = 1;
 
-    /** The kind of a command of the framework. */
+    /** The kind byte of a framework command. */
     int FRAMEWORK = 2;
 
-    /** The kind of a command of the application in a client's session. */
+    /** The kind byte of an application command in a client session. */
     int IN_SESSION = 3;
 
-    /** What an entry needs besides the application's command. */
+    /** The header size of an application command. */
     int OVERHEAD_BYTES = 1;
 
-    /** What an entry needs besides the application's command if that belongs to a session. */
+    /** The header size of an application command in a session. */
     int SESSION_OVERHEAD_BYTES = 1 + 4 * Long.BYTES;
 
-    private static byte[] versioned(int type, ByteWriter rest) {
-        return new ByteWriter()
-                .int8(FRAMEWORK)
-                .int8(1)
-                .int8(type)
-                .rest(rest.toByteArray())
-                .toByteArray();
-    }
-
-    /** A command of the application, in its own bytes. */
+    /** An encoded application command. */
     final class Command implements Envelope {
         private final byte[] payload;
 
@@ -51,9 +39,9 @@ public sealed interface Envelope {
     }
 
     /**
-     * Takes an id that no other node ever gets.
+     * Reserves an id that no other node will ever get.
      *
-     * @param address where the node that wants it listens, for people
+     * @param address the requesting node's address, for diagnostics
      * @param incarnation the identity of its data directory
      */
     record ReserveId(String address, long incarnation) implements Envelope {
@@ -63,11 +51,11 @@ public sealed interface Envelope {
     }
 
     /**
-     * Notes what is known of a member.
+     * Updates a member in the member table.
      *
      * @param id the member
-     * @param address where it listens, or empty for no news
-     * @param incarnation the identity of its data directory, which is noted once and never replaced
+     * @param address its address, or empty to keep the current one
+     * @param incarnation the identity of its data directory, which is recorded once and never replaced
      */
     record RecordMember(long id, String address, long incarnation) implements Envelope {
         public byte[] encode() {
@@ -75,7 +63,7 @@ public sealed interface Envelope {
         }
     }
 
-    /** A command of the application in a client's session, which is applied once however often it is in the log. */
+    /** An application command in a client session. Applied once, even if the log contains duplicates. */
     final class InSession implements Envelope {
         private final SessionId session;
         private final long sequence;
@@ -89,17 +77,16 @@ public sealed interface Envelope {
             this.payload = payload;
         }
 
-        /** The session. */
         SessionId session() {
             return session;
         }
 
-        /** The command's number in the session, from 1 on. */
+        /** The command's sequence number in the session, starting at 1. */
         public long sequence() {
             return sequence;
         }
 
-        /** The lowest number whose answer the client still waits for. */
+        /** The lowest sequence number whose reply the client still awaits. */
         long lowest() {
             return lowest;
         }
@@ -129,18 +116,14 @@ public sealed interface Envelope {
             return new InSession(session, sequence, lowest, in.rest());
         }
 
-        /** What there is to say of it before the command. */
+        /** The session details, printed before the command. */
         @Override
         public String toString() {
             return "session " + session + " #" + sequence + " (waits from #" + lowest + ")";
         }
     }
 
-    /**
-     * Opens a client's session, which is named by its entry's index.
-     *
-     * @param nonce goes into its name, too
-     */
+    /** Opens a client session, identified by the entry's index and a nonce. */
     record OpenSession(long nonce) implements Envelope {
         public byte[] encode() {
             return versioned(3, new ByteWriter().int64(nonce));
@@ -154,7 +137,7 @@ public sealed interface Envelope {
         }
     }
 
-    /** Wraps a command of the application. */
+    /** Wraps an application command. */
     static byte[] wrap(byte[] command) {
         byte[] bytes = new byte[OVERHEAD_BYTES + command.length];
         bytes[0] = COMMAND;
@@ -185,6 +168,15 @@ public sealed interface Envelope {
         };
         in.end("command");
         return command;
+    }
+
+    private static byte[] versioned(int type, ByteWriter rest) {
+        return new ByteWriter()
+                .int8(FRAMEWORK)
+                .int8(1)
+                .int8(type)
+                .rest(rest.toByteArray())
+                .toByteArray();
     }
 
     private static String unknown(int value) {

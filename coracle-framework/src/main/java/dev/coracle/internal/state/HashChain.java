@@ -11,16 +11,16 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A rolling hash of everything that was applied: of each entry with data its index, term and bytes, and of each change of
- * the configuration, chained to what came before. Members that have applied the same have the same hash at the same index;
- * two that have once applied something different never have again, unless one gets the other's snapshot.
+ * A rolling hash over everything applied: the index, term and data of each non-empty entry, and each configuration
+ * change. Members that applied the same entries have the same hash at the same index. Once two hashes differ they stay
+ * different, unless one member restores the other's snapshot.
  *
- * <p>The applier adds; any thread may ask for the hash at one of the last {@link #REMEMBERED} indexes, or at one that is watched. An index that adds
- * nothing, an empty entry's for example, has the hash of the one before.
+ * <p>Only the applier thread adds. Any thread may read the hash at the last {@link #HISTORY_SIZE} indexes, or at a
+ * watched one. An index that adds nothing, such as an empty entry's, has the hash of the previous index.
  */
 public final class HashChain {
-    /** How far back hashes are known, in indexes; eight bytes each. */
-    static final int REMEMBERED = 8_192;
+    /** The number of recent indexes whose hashes are kept, at eight bytes each. */
+    static final int HISTORY_SIZE = 8_192;
 
     private static final int ENTRY = 1;
     private static final int CONFIGURATION = 2;
@@ -29,10 +29,10 @@ public final class HashChain {
     /**
      * The chain at one index.
      *
-     * @param origin where it began: 0 for the first entry of the cluster; another index only if it was restored from a
-     *     snapshot that had no hash. Chains of different origins cannot be compared
-     * @param index the last index that added something
-     * @param hash the hash there
+     * @param origin where the chain started: 0, or the index of a restored snapshot that had no hash. Chains with
+     *     different origins cannot be compared
+     * @param index the last index that was hashed
+     * @param hash the hash at that index
      */
     public record Point(long origin, long index, int hash) {
         static final Point BEGIN = new Point(0, 0, 0);
@@ -52,28 +52,28 @@ public final class HashChain {
     }
 
     private final CRC32C checksum = new CRC32C();
-    private final ByteBuffer head = ByteBuffer.allocate(2 * Long.BYTES + Integer.BYTES + 1);
+    private final ByteBuffer header = ByteBuffer.allocate(2 * Long.BYTES + Integer.BYTES + 1);
 
-    /** The hash at an index, in its lower half, with the lower half of the index, in its upper one. */
-    private final AtomicLongArray recent = new AtomicLongArray(REMEMBERED);
+    /** A ring buffer. Each slot holds the low 32 bits of an index in its upper half, and the hash in its lower half. */
+    private final AtomicLongArray recent = new AtomicLongArray(HISTORY_SIZE);
 
-    /** The end of the chain: the index is published behind the hash. */
+    /** The latest hash. Written before {@link #index}, which publishes it. */
     private int hash;
 
     private volatile long index;
 
-    /** The lowest index at which the hash is known, and where the chain began. */
+    /** The lowest index with a known hash, and the chain's origin. */
     private volatile Point first = Point.BEGIN;
 
-    /** Goes up when the chain begins to be replaced by another's, and when it was: odd in between. */
-    private final AtomicInteger replacements = new AtomicInteger();
+    /** A sequence lock: incremented before and after a restore, so it is odd during one. */
+    private final AtomicInteger restoreSequence = new AtomicInteger();
 
-    /** An index ahead whose hash shall be known however soon it is passed, and what was found there. */
-    private final AtomicLong watched = new AtomicLong(Long.MAX_VALUE);
+    /** A future index whose hash is saved in {@link #watchedPoint}, however fast the chain moves past it. */
+    private final AtomicLong watchedIndex = new AtomicLong(Long.MAX_VALUE);
 
-    private volatile @Nullable Point seen;
+    private volatile @Nullable Point watchedPoint;
 
-    /** The end of a chain with another beginning, which is taken over once this one is there. */
+    /** The end of a chain with a different origin, adopted when this chain reaches its index. */
     private volatile @Nullable Point successor;
 
     /** Where the chain began. */
@@ -81,63 +81,63 @@ public final class HashChain {
         return first.origin;
     }
 
-    /** The last index that added something. */
+    /** The last index that was hashed. */
     long index() {
         return index;
     }
 
-    /** Adds an entry. The applier's. */
+    /** Adds an entry. Applier thread only. */
     void add(long newIndex, long term, byte[] data) {
         add(newIndex, term, ENTRY, data);
     }
 
     /**
-     * Adds an entry that is applied while {@link Sessions#isExpiryUncertain}. Members whose codecs failed alike keep equal
-     * hashes; a member whose codec failed alone is found to have diverged. The applier's.
+     * Adds an entry that is applied while {@link Sessions#isExpiryUncertain}. Members whose codecs failed the same way
+     * keep equal hashes; a member whose codec alone failed is detected as diverged. Applier thread only.
      */
     void addUncertain(long newIndex, long term, byte[] data) {
         add(newIndex, term, UNCERTAIN_ENTRY, data);
     }
 
-    /** Adds a change of the configuration. The applier's. */
+    /** Adds a configuration change. Applier thread only. */
     void addConfiguration(long newIndex, byte[] change) {
         add(newIndex, 0, CONFIGURATION, change);
     }
 
     private void add(long newIndex, long term, int kind, byte[] data) {
-        Point taken = successor;
-        if (taken != null && newIndex > taken.index) {
+        Point adopted = successor;
+        if (adopted != null && newIndex > adopted.index) {
             successor = null;
-            if (index <= taken.index) {
-                restore(taken);
+            if (index <= adopted.index) {
+                restore(adopted);
             }
         }
-        long wanted = watched.get();
-        if (newIndex > wanted) {
-            look(wanted);
+        long target = watchedIndex.get();
+        if (newIndex > target) {
+            saveWatched(target);
         }
-        head.clear();
-        head.putInt(hash).putLong(newIndex).putLong(term).put((byte) kind);
+        header.clear();
+        header.putInt(hash).putLong(newIndex).putLong(term).put((byte) kind);
         checksum.reset();
-        checksum.update(head.array());
+        checksum.update(header.array());
         checksum.update(data);
         hash = (int) checksum.getValue();
         publish(newIndex);
     }
 
     /**
-     * The chain is about to leave the watched index behind. It may have been told too late; and the next one, further ahead,
-     * may be told meanwhile.
+     * Saves the hash as the chain moves past the watched index. The watch may have been set too late, and a later index
+     * may be watched concurrently.
      */
-    private void look(long wanted) {
-        if (index <= wanted) {
-            seen = new Point(first.origin, wanted, hash);
+    private void saveWatched(long target) {
+        if (index <= target) {
+            watchedPoint = new Point(first.origin, target, hash);
         }
-        watched.compareAndSet(wanted, Long.MAX_VALUE);
+        watchedIndex.compareAndSet(target, Long.MAX_VALUE);
     }
 
     private void publish(long newIndex) {
-        recent.setRelease((int) (newIndex % REMEMBERED), slot(newIndex, hash));
+        recent.setRelease((int) (newIndex % HISTORY_SIZE), slot(newIndex, hash));
         index = newIndex;
     }
 
@@ -145,63 +145,63 @@ public final class HashChain {
         return index << 32 | (hash & 0xffff_ffffL);
     }
 
-    /** The end of the chain, for a snapshot. The applier's. */
+    /** The end of the chain, for a snapshot. Applier thread only. */
     public Point end() {
         return new Point(first.origin, index, hash);
     }
 
-    /** Goes on from a snapshot's. The applier's. */
+    /** Continues from a snapshot's or the leader's hash. Applier thread only. */
     void restore(Point point) {
-        replacements.incrementAndGet();
-        watched.set(Long.MAX_VALUE);
-        seen = null;
-        for (int i = 0; i < REMEMBERED; i++) {
+        restoreSequence.incrementAndGet();
+        watchedIndex.set(Long.MAX_VALUE);
+        watchedPoint = null;
+        for (int i = 0; i < HISTORY_SIZE; i++) {
             recent.set(i, 0);
         }
         hash = point.hash;
         publish(point.index);
         first = point;
-        replacements.incrementAndGet();
+        restoreSequence.incrementAndGet();
     }
 
-    /** How often it went on from another's: what was known of it before says nothing of it since. */
+    /** The number of restores. Each one invalidates earlier comparisons. */
     int restores() {
-        return replacements.get() / 2;
+        return restoreSequence.get() / 2;
     }
 
-    /** The chain at an index; null if it is not known any more, or not yet. */
+    /** The chain at an index; null if the index is too old or not reached yet. */
     @Nullable
-    Point at(long wanted) {
-        int replaced = replacements.get();
+    Point at(long target) {
+        int sequence = restoreSequence.get();
         Point begin = first;
         long end = index;
-        if (replaced % 2 != 0 || wanted > end) {
+        if (sequence % 2 != 0 || target > end) {
             return null;
         }
-        Point found = seen;
-        if (found != null && found.index == wanted) {
+        Point found = watchedPoint;
+        if (found != null && found.index == target) {
             return found;
         }
-        for (long i = wanted; i >= Math.max(begin.index, end - REMEMBERED + 1) && i > 0; i--) {
-            long slot = recent.getAcquire((int) (i % REMEMBERED));
+        for (long i = target; i >= Math.max(begin.index, end - HISTORY_SIZE + 1) && i > 0; i--) {
+            long slot = recent.getAcquire((int) (i % HISTORY_SIZE));
             if ((int) (slot >>> 32) == (int) i) {
-                // What stood here, or between here and the index that is wanted, may have been overwritten meanwhile.
-                boolean sound = replacements.get() == replaced && i > index - REMEMBERED;
-                return sound ? new Point(begin.origin, wanted, (int) slot) : null;
+                // This slot, or one between it and the target, may have been overwritten concurrently.
+                boolean valid = restoreSequence.get() == sequence && i > index - HISTORY_SIZE;
+                return valid ? new Point(begin.origin, target, (int) slot) : null;
             }
         }
         return null;
     }
 
-    /** Sees to it that the hash at an index ahead is known until another one is watched. Any thread. */
-    void watch(long wanted) {
-        watched.set(wanted);
+    /** Keeps the hash at a future index available until another index is watched. Thread-safe. */
+    void watch(long target) {
+        watchedIndex.set(target);
     }
 
-    /** Takes over the chain of a leader whose chain began elsewhere, once this one is where that one is. Any thread. */
-    void follow(Point leaders) {
-        if (successor == null && leaders.index >= index) {
-            successor = leaders;
+    /** Adopts a leader's chain with a different origin, once this chain reaches the given point. Thread-safe. */
+    void follow(Point leaderPoint) {
+        if (successor == null && leaderPoint.index >= index) {
+            successor = leaderPoint;
         }
     }
 }

@@ -20,32 +20,32 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compares what the members have applied. With each heartbeat the leader sends the end of its {@link HashChain}, and up to
- * where a majority has told it the same hashes; a follower answers with its own hash there, or at the last such place that
- * it has reached. All of this is about entries that were committed, so it holds whoever leads by the time it arrives.
+ * Detects members that applied different entries. With each heartbeat the leader sends a <em>claim</em>: the end of its
+ * {@link HashChain}, and the index up to which a majority has confirmed its hashes. A follower replies with a
+ * <em>report</em>: its own hash at the latest claimed index it has reached. Both concern committed entries, so they
+ * stay valid across leader changes.
  *
- * <p>Who is wrong, when two differ? The one against whom there is a majority: a leader that hears of a majority that
- * differs from it stops; a follower stops once the leader says that a majority has what the leader has, which is with the
- * next heartbeat or two. Where there is no majority for either, of two members for example or while others are down, the
- * leader's word counts, as it does for the log, and the follower stops after {@link #PATIENCE} heartbeats.
+ * <p>On a mismatch the majority decides. A leader stops if a majority differs from it. A follower stops once the leader
+ * reports that a majority agrees with the leader, which takes one or two heartbeats. Without a majority for either side
+ * (two members, or others are down) the leader wins, as it does for the log, and the follower stops after
+ * {@link #MAX_MISMATCH_HEARTBEATS} heartbeats.
  */
 public final class HashCheck implements HeartbeatNotes {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
-    /** How many heartbeats a follower that differs waits for a majority to decide. */
-    static final int PATIENCE = 10;
+    /** How long a follower with a mismatch waits for a majority to decide. */
+    static final int MAX_MISMATCH_HEARTBEATS = 10;
 
-    /** How many of its own claims a leader remembers. */
-    private static final int REMEMBERED_CLAIMS = 64;
+    private static final int MAX_SENT_CLAIMS = 64;
 
     private static final int VERSION = 1;
     private static final int CLAIM = 1;
     private static final int REPORT = 2;
 
-    /** A difference that a follower has found, and how many heartbeats have said so. */
-    private record Difference(long leader, Point own, Point leaders, int heartbeats) {}
+    /** A mismatch found by a follower, and the number of heartbeats that showed it. */
+    private record Mismatch(long leader, Point own, Point leaderPoint, int heartbeats) {}
 
-    /** What a leader said of an index that is not reached yet. */
+    /** A leader's hash at an index that this member has not reached yet. */
     private record Claim(long leader, Point point) {}
 
     private final HashChain chain;
@@ -53,24 +53,24 @@ public final class HashCheck implements HeartbeatNotes {
     private final Supplier<Membership> membership;
 
     // As a follower.
-    private @Nullable Claim claimed;
+    private @Nullable Claim pendingClaim;
     private @Nullable Point report;
-    private @Nullable Difference difference;
+    private @Nullable Mismatch mismatch;
     private int restores;
     private long leaderApplied;
 
-    /** As a leader: up to where each member has what this one has, and who has something else. */
+    /** As a leader: the index up to which each member's hash matches. */
     private final Map<Long, Long> agreed = new HashMap<>();
 
     private final Map<Long, Point> differing = new HashMap<>();
 
-    /** What this member has said as a leader: the answers may come when the chain has forgotten it. */
-    private final ArrayDeque<Point> said = new ArrayDeque<>();
+    /** Recent claims sent as a leader. Reports may arrive after the chain has dropped those hashes. */
+    private final ArrayDeque<Point> sentClaims = new ArrayDeque<>();
 
     /**
-     * @param chain of this member
-     * @param id this member's
-     * @param membership whose reports count
+     * @param chain this member's hash chain
+     * @param id this member's id
+     * @param membership the members whose reports count
      */
     public HashCheck(HashChain chain, LongSupplier id, Supplier<Membership> membership) {
         this.chain = chain;
@@ -89,10 +89,10 @@ public final class HashCheck implements HeartbeatNotes {
         if (end == null) {
             return null;
         }
-        if (said.isEmpty() || !said.getLast().equals(end)) {
-            said.addLast(end);
-            if (said.size() > REMEMBERED_CLAIMS) {
-                said.removeFirst();
+        if (sentClaims.isEmpty() || !sentClaims.getLast().equals(end)) {
+            sentClaims.addLast(end);
+            if (sentClaims.size() > MAX_SENT_CLAIMS) {
+                sentClaims.removeFirst();
             }
         }
         ByteWriter out = new ByteWriter().int8(VERSION).int8(CLAIM);
@@ -102,12 +102,12 @@ public final class HashCheck implements HeartbeatNotes {
 
     @Override
     public byte @Nullable [] forLeader(long leader) {
-        Point known = report;
-        if (known == null) {
+        Point latest = report;
+        if (latest == null) {
             return null;
         }
         ByteWriter out = new ByteWriter().int8(VERSION).int8(REPORT);
-        known.write(out);
+        latest.write(out);
         return out.toByteArray();
     }
 
@@ -118,7 +118,7 @@ public final class HashCheck implements HeartbeatNotes {
             int version = in.int8("version");
             int type = in.int8("type");
             if (version != VERSION || (type != CLAIM && type != REPORT)) {
-                return; // A newer version's, which knows that older ones skip it.
+                return; // From a newer version, which expects older ones to skip it.
             }
             Point point = Point.read(in);
             if (type == CLAIM) {
@@ -130,92 +130,92 @@ public final class HashCheck implements HeartbeatNotes {
                 onReport(from, point);
             }
         } catch (MalformedException e) {
-            LOG.warn("a note of {} cannot be read: {}", Ids.nameOf(from), e.getMessage());
+            LOG.warn("a heartbeat note from {} cannot be read: {}", Ids.nameOf(from), e.getMessage());
         }
     }
 
     // ---- the follower
 
-    private void onClaim(long leader, Point leaders, long confirmed) {
-        leaderApplied = Math.max(leaderApplied, leaders.index());
-        if (leaders.origin() != chain.origin()) {
-            chain.follow(leaders);
+    private void onClaim(long leader, Point leaderPoint, long confirmed) {
+        leaderApplied = Math.max(leaderApplied, leaderPoint.index());
+        if (leaderPoint.origin() != chain.origin()) {
+            chain.follow(leaderPoint);
             return;
         }
         if (restores != chain.restores()) {
             restores = chain.restores();
-            claimed = null;
+            pendingClaim = null;
             report = null;
-            difference = null;
+            mismatch = null;
         }
-        // One that this member has not reached yet waits, or there would always be a newer one that it has not reached.
-        Claim waiting = claimed;
-        if (waiting != null && chain.index() >= waiting.point.index()) {
-            claimed = null;
-            compare(waiting.leader, waiting.point, false);
+        // Keep a pending claim until it is reached. If newer ones replaced it, a lagging follower would never compare.
+        Claim pending = pendingClaim;
+        if (pending != null && chain.index() >= pending.point.index()) {
+            pendingClaim = null;
+            compare(pending.leader, pending.point, false);
         }
-        if (chain.index() >= leaders.index()) {
-            compare(leader, leaders, true);
-        } else if (claimed == null) {
-            claimed = new Claim(leader, leaders);
-            chain.watch(leaders.index());
+        if (chain.index() >= leaderPoint.index()) {
+            compare(leader, leaderPoint, true);
+        } else if (pendingClaim == null) {
+            pendingClaim = new Claim(leader, leaderPoint);
+            chain.watch(leaderPoint.index());
         }
-        judge(leader, confirmed);
+        stopIfDiverged(leader, confirmed);
     }
 
-    private void compare(long leader, Point leaders, boolean counts) {
-        Point own = chain.at(leaders.index());
-        if (own == null || own.origin() != leaders.origin()) {
+    private void compare(long leader, Point leaderPoint, boolean countHeartbeat) {
+        Point own = chain.at(leaderPoint.index());
+        if (own == null || own.origin() != leaderPoint.origin()) {
             return;
         }
         report = own;
-        if (own.hash() == leaders.hash()) {
-            difference = null;
+        if (own.hash() == leaderPoint.hash()) {
+            mismatch = null;
             return;
         }
-        Difference before = difference;
-        if (before == null || before.leader != leader) {
+        Mismatch previous = mismatch;
+        if (previous == null || previous.leader != leader) {
             LOG.error(
-                    "{} has applied something else than {}, up to {}: the hash here is {}, there {}",
+                    "{} has applied different entries than {}, up to {}: the hash here is {}, there {}",
                     name(),
                     Ids.nameOf(leader),
                     own.index(),
                     hex(own),
-                    hex(leaders));
-            difference = new Difference(leader, own, leaders, 1);
-        } else if (counts) {
-            difference = new Difference(leader, before.own, before.leaders, before.heartbeats + 1);
+                    hex(leaderPoint));
+            mismatch = new Mismatch(leader, own, leaderPoint, 1);
+        } else if (countHeartbeat) {
+            mismatch = new Mismatch(leader, previous.own, previous.leaderPoint, previous.heartbeats + 1);
         }
     }
 
-    private void judge(long leader, long confirmed) {
-        Difference found = difference;
+    private void stopIfDiverged(long leader, long confirmed) {
+        Mismatch found = mismatch;
         if (found == null || found.leader != leader) {
-            return; // What agrees with this leader says nothing of an earlier one.
+            return; // This leader's majority says nothing about a mismatch with an earlier leader.
         }
-        boolean outvoted = confirmed >= found.leaders.index();
-        if (outvoted || found.heartbeats > PATIENCE) {
-            throw new DivergedException(name() + " has applied something else than " + Ids.nameOf(found.leader)
+        boolean outvoted = confirmed >= found.leaderPoint.index();
+        if (outvoted || found.heartbeats > MAX_MISMATCH_HEARTBEATS) {
+            throw new DivergedException(name() + " has applied different entries than " + Ids.nameOf(found.leader)
                     + (outvoted
                             ? ", with which a majority agrees"
                             : ", its leader, and no majority says which of the two is right")
                     + ": up to index " + found.own.index() + " the hash of all entries is " + hex(found.own)
-                    + " here and " + hex(found.leaders) + " there. " + advice());
+                    + " here and " + hex(found.leaderPoint) + " there. " + advice());
         }
     }
 
     private static String advice() {
-        return "Its log or its memory was damaged, it runs another version than the others, or theirs were put back from"
-                + " older copies: then its directory may be the only one that has what was acknowledged. KEEP IT. If the"
-                + " others are right, check disk and memory, set the directory aside, remove the member, and let it join"
-                + " again with an empty one";
+        return "Its log or memory was damaged, it runs a different version, or the others were restored from older"
+                + " copies: then its directory may be the only one that has the acknowledged writes. KEEP IT. If the"
+                + " others are right, check disk and memory, set the directory aside, remove the member, and let it"
+                + " join again with an empty one";
     }
 
     // ---- the leader
 
     private void onReport(long from, Point reported) {
         Membership members = membership.get();
-        Point own = said.stream()
+        Point own = sentClaims.stream()
                 .filter(claim -> claim.index() == reported.index())
                 .findFirst()
                 .orElseGet(() -> chain.at(reported.index()));
@@ -232,7 +232,7 @@ public final class HashCheck implements HeartbeatNotes {
         agreed.remove(from);
         if (differing.put(from, reported) == null) {
             LOG.error(
-                    "{} has applied something else than its leader, {}, up to {}: the hash there is {}, here {}",
+                    "{} has applied different entries than its leader, {}, up to {}: the hash there is {}, here {}",
                     Ids.nameOf(from),
                     name(),
                     own.index(),
@@ -242,7 +242,7 @@ public final class HashCheck implements HeartbeatNotes {
         if (isMajorityDiffering(members.configuration().voters())
                 || isMajorityDiffering(members.configuration().votersOutgoing())) {
             throw new DivergedException(
-                    name() + " leads and has applied something else than a majority of its cluster: "
+                    name() + " leads and has applied different entries than a majority of its cluster: "
                             + "up to index " + own.index() + " the hash of all entries is " + hex(own) + " here and "
                             + hex(reported) + " on " + Ids.nameOf(from) + ". " + advice());
         }
@@ -253,7 +253,7 @@ public final class HashCheck implements HeartbeatNotes {
         return !voters.isEmpty() && count > voters.size() / 2;
     }
 
-    /** Up to which index a majority, of each half of a joint configuration, has what this member has. */
+    /** The index up to which a majority (of each half of a joint configuration) matches this member's hash. */
     private long confirmed() {
         Membership members = membership.get();
         List<Long> outgoing = members.configuration().votersOutgoing();

@@ -14,16 +14,16 @@ import java.util.List;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
-/** How a dialect encodes what surrounds the application's bytes in entries, configuration changes and snapshots. */
+/** A dialect's encoding of entries, configuration changes and snapshot headers. */
 public interface LogFormat {
 
-    /** How configuration changes are written. */
+    /** The codec for configuration changes. */
     ConfChangeCodec changes();
 
-    /** The most bytes that an entry has besides the application's command. */
+    /** The maximum number of bytes that an entry adds to an application command. */
     int overheadBytes();
 
-    /** The data of an entry with a command of the application. */
+    /** Wraps an application command as entry data. */
     byte[] wrap(byte[] command);
 
     /** Reads an entry's data. */
@@ -35,38 +35,33 @@ public interface LogFormat {
     /**
      * The context of the next command that this node proposes.
      *
-     * @param timeMillis the calendar's time
+     * @param timeMillis the wall-clock time
      */
     byte[] commandContext(long timeMillis);
 
     /** Describes a command's entry to the state machine, with the time from its context if it has one. */
     EntryInfo entryInfo(long index, byte @Nullable [] context);
 
-    /**
-     * An entry was applied. The applier's.
-     *
-     * @param context the entry's; null for none
-     * @param result what came of it
-     */
+    /** Called on the applier thread after an entry is applied, with the entry's context, if any, and its result. */
     void applied(byte @Nullable [] context, @Nullable Object result);
 
-    /** The context of a configuration change, which says something of each member that it names, in its order. */
+    /** Encodes the context of a configuration change: the details of each member it names, in the same order. */
     Bytes changeContext(List<MemberTable.Known> known);
 
-    /** What a configuration change says of the members that it names. */
+    /** Decodes the member details in a configuration change, by id. */
     SortedMap<Long, MemberTable.Known> news(ConfChangeV2 change) throws MalformedException;
 
-    /** Writes what stands before the application's state in a snapshot. */
+    /** Writes the header that precedes the application's state in a snapshot. */
     void writeHead(SnapshotHead head, OutputStream out) throws IOException;
 
     /**
-     * Reads what stands before the application's state in a snapshot.
+     * Reads the header that precedes the application's state in a snapshot.
      *
-     * @param configuration the snapshot's
-     * @param before the member table that the snapshot replaces
+     * @param configuration the snapshot's configuration
+     * @param previous the member table that the snapshot replaces
      */
-    SnapshotHead readHead(InputStream in, ConfState configuration, MemberTable before) throws IOException;
+    SnapshotHead readHead(InputStream in, ConfState configuration, MemberTable previous) throws IOException;
 
-    /** The configuration before the first entry; empty where the first entries say it. */
+    /** The configuration before the first entry; empty if the first entries define it. */
     ConfState initialConfiguration(List<Member> firstMembers);
 }

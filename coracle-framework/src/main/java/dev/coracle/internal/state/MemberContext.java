@@ -9,7 +9,7 @@ import dev.coracle.raft.ConfChangeV2;
 import java.util.List;
 import java.util.SortedMap;
 
-/** What the context of a configuration change says in a native cluster: an address and an incarnation for each change. */
+/** The context of a native configuration change: an address and an incarnation for each member it names. */
 public final class MemberContext {
     private static final int VERSION = 1;
 
@@ -21,17 +21,17 @@ public final class MemberContext {
 
     static Bytes encode(List<MemberTable.Known> known) {
         ByteWriter out = new ByteWriter().int8(VERSION).int32(known.size());
-        for (MemberTable.Known each : known) {
-            out.text(each.address()).int64(each.incarnation());
+        for (MemberTable.Known member : known) {
+            out.text(member.address()).int64(member.incarnation());
         }
         return Bytes.of(out.toByteArray());
     }
 
-    /** What a change says of the members that it names; empty for a change that says nothing. */
+    /** Decodes the member details by id; empty if the change has no context. */
     public static SortedMap<Long, MemberTable.Known> decode(ConfChangeV2 change) throws MalformedException {
-        SortedMap<Long, MemberTable.Known> news = Ids.byId();
+        SortedMap<Long, MemberTable.Known> members = Ids.byId();
         if (change.context().isEmpty()) {
-            return news;
+            return members;
         }
         ByteReader in = new ByteReader(change.context().array());
         int version = in.int8("version");
@@ -40,11 +40,11 @@ public final class MemberContext {
         int changes = change.changes().size();
         ByteReader.require(count == changes, "members", count + " must be one for each of " + changes + " changes");
         for (int i = 0; i < count; i++) {
-            news.put(
+            members.put(
                     change.changes().get(i).nodeId(),
                     new MemberTable.Known(in.text("address"), in.int64("incarnation")));
         }
         in.end("context");
-        return news;
+        return members;
     }
 }

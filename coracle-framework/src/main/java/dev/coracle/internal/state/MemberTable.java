@@ -12,32 +12,31 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The framework's part of the replicated state: who is a member where, who was removed, and which ids are taken.
- * Immutable; every member has the same at the same index. It heads every snapshot, so that addresses outlive the entries
- * that carried them.
+ * The replicated table of member addresses, removed members and used ids. Immutable, and equal on all members at the
+ * same index. Every snapshot includes it, so that addresses outlive the entries that carried them.
  *
- * <p>The removed ids stay for ever, eight bytes each, because a node may call that was switched off when it was removed.
+ * <p>Removed ids are kept forever, at eight bytes each, because a node that was down during its removal may return.
  *
- * @param members what is known of each member, ascending by unsigned id
- * @param removed the ids of those that are members no more
- * @param nextId the next id that is free: above every id that ever was a member's or was reserved
+ * @param members the details of each member, ascending by unsigned id
+ * @param removed the ids of former members
+ * @param nextId the next free id, above every id that was ever used or reserved
  */
 public record MemberTable(SortedMap<Long, Known> members, SortedSet<Long> removed, long nextId) {
-    /** Before the first entry. */
+    /** The table before the first entry. */
     public static final MemberTable EMPTY = new MemberTable(Ids.byId(), ids(), 1);
 
     private static final int VERSION = 1;
 
     /**
-     * What is known of a member.
+     * A member's details.
      *
-     * @param address where it listens; empty if that is not known
-     * @param incarnation the identity of its data directory, 0 if it is not known yet
+     * @param address its address; empty if unknown
+     * @param incarnation the identity of its data directory; 0 if not known yet
      */
     public record Known(String address, long incarnation) {
         public static final Known NOTHING = new Known("", 0);
 
-        /** This, with what is new; an incarnation that is known stays. */
+        /** Merges in an update. An empty address is ignored, and a known incarnation is never replaced. */
         Known updated(String newAddress, long newIncarnation) {
             return new Known(
                     newAddress.isEmpty() ? address : newAddress, incarnation == 0 ? newIncarnation : incarnation);
@@ -53,17 +52,17 @@ public record MemberTable(SortedMap<Long, Known> members, SortedSet<Long> remove
         return new TreeSet<>(Long::compareUnsigned);
     }
 
-    /** What is known of a member; null if it is none. */
+    /** A member's details; null for a non-member. */
     public @Nullable Known member(long id) {
         return members.get(id);
     }
 
-    /** After an id was given away. */
+    /** The table after reserving {@code nextId}. */
     MemberTable withReserved() {
         return new MemberTable(members, removed, nextId + 1);
     }
 
-    /** After news of a member; nothing changes for who is none. */
+    /** The table with a member's details updated; unchanged for a non-member. */
     MemberTable withKnown(long id, String address, long incarnation) {
         Known known = members.get(id);
         if (known == null) {
@@ -76,12 +75,12 @@ public record MemberTable(SortedMap<Long, Known> members, SortedSet<Long> remove
     }
 
     /**
-     * After a configuration took effect.
+     * The table after a configuration takes effect.
      *
-     * @param news what its change said of members, by id
+     * @param updates the member details carried by the change, by id
      */
-    public MemberTable withConfiguration(ConfState configuration, SortedMap<Long, Known> news) {
-        SortedMap<Long, Known> now = Ids.byId();
+    public MemberTable withConfiguration(ConfState configuration, SortedMap<Long, Known> updates) {
+        SortedMap<Long, Known> current = Ids.byId();
         SortedSet<Long> gone = ids();
         gone.addAll(removed);
         gone.addAll(members.keySet());
@@ -93,16 +92,16 @@ public record MemberTable(SortedMap<Long, Known> members, SortedSet<Long> remove
         all.addAll(configuration.learnersNext());
         for (long id : all) {
             Known known = members.getOrDefault(id, Known.NOTHING);
-            Known heard = news.getOrDefault(id, Known.NOTHING);
-            now.put(id, known.updated(heard.address(), heard.incarnation()));
+            Known update = updates.getOrDefault(id, Known.NOTHING);
+            current.put(id, known.updated(update.address(), update.incarnation()));
             gone.remove(id);
             next = Long.compareUnsigned(id, next) >= 0 ? id + 1 : next;
         }
-        return new MemberTable(now, gone, next);
+        return new MemberTable(current, gone, next);
     }
 
-    /** Tells whether the members are those of a configuration. */
-    boolean isOf(ConfState configuration) {
+    /** Whether the table has exactly the configuration's members. */
+    boolean matches(ConfState configuration) {
         return withConfiguration(configuration, Ids.byId()).members.keySet().equals(members.keySet());
     }
 

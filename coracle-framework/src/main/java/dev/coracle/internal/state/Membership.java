@@ -9,9 +9,9 @@ import java.util.stream.Collectors;
 /**
  * The members as of an index.
  *
- * @param index where this was reached
- * @param table what is known of them
- * @param configuration what they decide
+ * @param index the index at which this membership took effect
+ * @param table the members' details
+ * @param configuration the voters and learners
  */
 public record Membership(long index, MemberTable table, ConfState configuration) {
     public static final Membership NONE = new Membership(0, MemberTable.EMPTY, ConfState.EMPTY);
@@ -23,7 +23,7 @@ public record Membership(long index, MemberTable table, ConfState configuration)
         return List.copyOf(members);
     }
 
-    /** The members for people: {@code 1, 2; learners: 3}, and those that are about to go. */
+    /** A summary such as {@code 1, 2; learners: 3}, followed by any outgoing voters. */
     public String text() {
         StringBuilder text = new StringBuilder(ids(configuration.voters()));
         if (!configuration.learners().isEmpty()) {
@@ -33,7 +33,7 @@ public record Membership(long index, MemberTable table, ConfState configuration)
                 .filter(id -> !configuration.voters().contains(id))
                 .toList();
         if (!leaving.isEmpty()) {
-            text.append("; no voters soon: ").append(ids(leaving));
+            text.append("; outgoing voters: ").append(ids(leaving));
         }
         return text.toString();
     }
@@ -49,7 +49,7 @@ public record Membership(long index, MemberTable table, ConfState configuration)
         if (id == leader) {
             return Member.Role.LEADER;
         }
-        // Who leaves the voters in a joint configuration votes until it is left.
+        // An outgoing voter still votes until the joint configuration ends.
         boolean votes = configuration.voters().contains(id)
                 || configuration.votersOutgoing().contains(id);
         return votes ? Member.Role.VOTER : Member.Role.LEARNER;

@@ -17,7 +17,9 @@ import java.util.List;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
-/** Our own: commands in an {@link Envelope}, the framework's member table at the head of snapshots. */
+/**
+ * The native dialect's format: commands are in an {@link Envelope}, and snapshots start with a {@link SnapshotHead}.
+ */
 public final class NativeFormat implements LogFormat {
     public static final NativeFormat INSTANCE = new NativeFormat();
 
@@ -56,7 +58,7 @@ public final class NativeFormat implements LogFormat {
 
     @Override
     public EntryInfo entryInfo(long index, byte @Nullable [] context) {
-        // Later versions may write more behind the time.
+        // Later versions may append more after the time.
         return context == null || context.length < Long.BYTES
                 ? EntryInfo.of(index, null)
                 : EntryInfo.of(
@@ -82,7 +84,7 @@ public final class NativeFormat implements LogFormat {
     }
 
     @Override
-    public SnapshotHead readHead(InputStream in, ConfState configuration, MemberTable before) throws IOException {
+    public SnapshotHead readHead(InputStream in, ConfState configuration, MemberTable previous) throws IOException {
         return SnapshotHead.read(in);
     }
 

@@ -27,14 +27,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The state that is replicated: the application's state machine, and the framework's member table and sessions beside
- * it. All but {@link #membership} belongs to the applier.
+ * The replicated state: the application's state machine, the member table and the client sessions. Only the applier
+ * thread modifies it.
  */
 public final class Replica<C, R extends @Nullable Object> implements dev.coracle.node.StateMachine {
 
-    /** A stream that whoever writes the state may close, as a wrapper around it would, without ending the snapshot. */
-    private static final class Unclosed extends FilterOutputStream {
-        Unclosed(OutputStream out) {
+    /** Lets the application close its stream, as a wrapping stream would, without ending the snapshot. */
+    private static final class NonClosingStream extends FilterOutputStream {
+        NonClosingStream(OutputStream out) {
             super(out);
         }
 
@@ -64,8 +64,8 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
     private Consumer<Membership> onMembership = members -> {};
 
     /**
-     * @param stateText prints the machine's state, or null if nothing of it may be printed
-     * @param olderMembers whether snapshots are for members of versions before client sessions, as long as they can be
+     * @param stateText formats the machine's state; null if the state must not be logged
+     * @param olderMembers whether to keep snapshots readable by versions without client sessions, while possible
      */
     public Replica(
             StateMachine<C, R> machine,
@@ -84,12 +84,12 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
         this.olderMembers = olderMembers;
     }
 
-    /** The rolling hash of what was applied. */
+    /** The rolling hash of the applied entries. */
     public HashChain hash() {
         return hash;
     }
 
-    /** Whether there may be members of versions before client sessions. */
+    /** Whether some members may run a version without client sessions. */
     public boolean hasOlderMembers() {
         return olderMembers;
     }
@@ -97,19 +97,19 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
     /**
      * Sets the membership before the first entry. Called before the applier runs.
      *
-     * @param listener is told of new members, addresses and incarnations, on the applier thread
+     * @param listener notified of changed members, addresses and incarnations, on the applier thread
      */
-    public void begin(Membership first, Consumer<Membership> listener) {
+    public void begin(Membership initial, Consumer<Membership> listener) {
         onMembership = listener;
-        membership = first;
+        membership = initial;
     }
 
-    /** The cluster's dialect. Any thread may call. */
+    /** The log format of the cluster's dialect. Thread-safe. */
     public LogFormat format() {
         return format;
     }
 
-    /** The members as of the last entry applied. Any thread may call. */
+    /** The membership as of the last applied entry. Thread-safe. */
     public Membership membership() {
         return membership;
     }
@@ -156,8 +156,11 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
             changed(index, table.withReserved(), membership.configuration());
             return id;
         }
-        if (envelope instanceof Envelope.RecordMember news) {
-            changed(index, table.withKnown(news.id(), news.address(), news.incarnation()), membership.configuration());
+        if (envelope instanceof Envelope.RecordMember update) {
+            changed(
+                    index,
+                    table.withKnown(update.id(), update.address(), update.incarnation()),
+                    membership.configuration());
             return null;
         }
         if (envelope instanceof Envelope.OpenSession open) {
@@ -167,7 +170,7 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
             sessions.close(close.session());
             return null;
         }
-        throw Check.unreachable("an envelope that nobody applies");
+        throw Check.unreachable("unhandled envelope type");
     }
 
     /** Applies a command unless it was applied before. */
@@ -185,19 +188,19 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
             sessions.refused(command, index);
             return new Sessions.Outcome.Refused(Failure.Kind.COMMAND_REFUSED, e.getMessage());
         }
-        remember(command, index, result);
+        recordResult(command, index, result);
         return new Sessions.Outcome.Applied(result);
     }
 
-    /** Records that a command is applied, whatever the codec does with its result. */
-    private void remember(Envelope.InSession command, long index, R result) {
+    /** Records an applied command in its session, even if its result cannot be encoded. */
+    private void recordResult(Envelope.InSession command, long index, R result) {
         try {
             sessions.applied(command, index, ApplicationCode.call(encodeResult, result));
         } catch (ApplicationCode.FailedException e) {
             if (!(e.thrown() instanceof RuntimeException)) {
                 sessions.appliedWithUnknownSize(command, index);
             } else if (result == null) {
-                sessions.appliedToNull(command, index);
+                sessions.appliedWithNullResult(command, index);
                 return;
             } else {
                 sessions.applied(command, index, null);
@@ -211,11 +214,11 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
         try {
             command = commands.decode(payload);
         } catch (IllegalArgumentException e) {
-            // Whoever proposed it could encode it, and every member must apply the same.
+            // The proposer could encode it, and skipping it would make this member diverge.
             throw new IllegalStateException(
                     "the command of entry " + entry.index()
                             + " cannot be decoded; a newer version of the application may have"
-                            + " written it, then update this node",
+                            + " written it; if so, update this node",
                     e);
         }
         if (LOG.isDebugEnabled()) {
@@ -229,19 +232,19 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
     @Override
     public void configurationChanged(long index, ConfChangeV2 change, ConfState configuration) {
         hash.addConfiguration(index, format.changes().encode(change));
-        SortedMap<Long, MemberTable.Known> news;
+        SortedMap<Long, MemberTable.Known> updates;
         try {
-            news = format.news(change);
+            updates = format.news(change);
         } catch (MalformedException e) {
             throw Check.fail("the configuration change of entry %d cannot be read: %s", index, e.getMessage());
         }
-        changed(index, membership.table().withConfiguration(configuration, news), configuration);
+        changed(index, membership.table().withConfiguration(configuration, updates), configuration);
     }
 
     private void changed(long index, MemberTable table, ConfState configuration) {
-        Membership now = new Membership(index, table, configuration);
-        membership = now;
-        onMembership.accept(now);
+        Membership updated = new Membership(index, table, configuration);
+        membership = updated;
+        onMembership.accept(updated);
     }
 
     @Override
@@ -255,7 +258,7 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
             @Override
             public void writeTo(OutputStream out) throws IOException {
                 format.writeHead(head, out);
-                state.writeTo(new Unclosed(out));
+                state.writeTo(new NonClosingStream(out));
             }
 
             @Override
@@ -269,13 +272,13 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
     public void restore(SnapshotMetadata metadata, InputStream data) throws IOException {
         SnapshotHead head = format.readHead(data, metadata.confState(), membership.table());
         Check.that(
-                head.table().isOf(metadata.confState()),
-                "the snapshot at %d lists other members than its configuration has",
+                head.table().matches(metadata.confState()),
+                "the members of the snapshot at %d do not match its configuration",
                 metadata.index());
         machine.restore(data);
         sessions.restore(head.sessions());
         HashChain.Point point = head.hash();
-        // Of what came before nothing is known then, and members that know more cannot be compared with.
+        // Without a hash a new chain starts here, which cannot be compared with chains that started earlier.
         hash.restore(point == null ? new HashChain.Point(metadata.index(), metadata.index(), 0) : point);
         if (stateText != null && LOG.isDebugEnabled()) {
             LOG.debug("the snapshot at {} is restored: {}", metadata.index(), ApplicationCode.format(stateText));

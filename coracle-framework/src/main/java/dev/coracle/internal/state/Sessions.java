@@ -16,65 +16,62 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The client sessions (thesis §6.3): which commands of each were applied, and what came of them. Part of the replicated
- * state, so all that happens here depends on nothing but the log, and every limit is the same on every member. The
- * applier's.
+ * The client sessions (thesis §6.3): each session's applied commands and their results. This is replicated state, so it
+ * must depend on the log alone, and every limit must be equal on all members. Applier thread only.
  *
- * <p>Sessions are kept in the order of their last use by the log. What is beyond a limit goes from the front: the session
- * that was not used for longest.
+ * <p>When a limit is exceeded, the least recently used sessions, in log order, expire.
  */
 public final class Sessions {
-    /** How many sessions there may be. */
-    public static final int MOST = 4_096;
+    public static final int MAX_SESSIONS = 4_096;
 
-    /** How far apart the sequence numbers may be that a session waits for at once. */
+    /** The maximum span of a session's pending sequence numbers. */
     public static final int WINDOW = 256;
 
-    /** The longest answer that is kept. */
+    /** Larger results are not cached. */
     public static final int MAX_ANSWER_BYTES = 64 << 10;
 
-    /** How much all answers may take, each with {@link #OVERHEAD_BYTES}. One session alone always fits. */
+    /** The limit on all cached results, each counted with {@link #OVERHEAD_BYTES}. A single session always fits. */
     public static final long MAX_BYTES = 32 << 20;
 
-    /** What an answer, or a session, counts beside its bytes. */
+    /** The fixed cost counted for each result and each session. */
     public static final int OVERHEAD_BYTES = 64;
 
     private static final int VERSION = 1;
 
-    /** The size of a result that could not be encoded. */
+    /** Size marker: the result could not be encoded. */
     private static final int NO_BYTES = -1;
 
-    /** In the place of the size: the state machine refused the command. Older versions read it as {@link #NO_BYTES}. */
+    /** Size marker: the state machine refused the command. Older versions read it as {@link #NO_BYTES}. */
     private static final int REFUSED = -2;
 
-    /** In the place of the size: the result was null. Older versions read it as {@link #NO_BYTES}. */
+    /** Size marker: the result was null. Older versions read it as {@link #NO_BYTES}. */
     private static final int NULL = -3;
 
     /**
-     * In the place of the size: the codec threw an error, such as a lack of memory, which other members may not have had. Older
+     * Size marker: the codec threw an error, such as running out of memory, that other members may not have hit. Older
      * versions read it as {@link #NO_BYTES}.
      */
     private static final int UNKNOWN_SIZE = -4;
 
-    /** What becomes of a command. */
+    /** The outcome of a command in a session. */
     public sealed interface Outcome {
-        /** It was applied, now. */
+        /** The command was applied by this entry, or is a duplicate whose result was null. */
         record Applied(@Nullable Object result) implements Outcome {}
 
-        /** It was applied before: what came of it, as bytes. */
+        /** The command is a duplicate, and this is its cached, encoded result. */
         record Remembered(byte[] result) implements Outcome {}
 
-        /** It is not applied now. */
+        /** The command was not applied by this entry. */
         record Refused(Failure.Kind kind, String text) implements Outcome {}
     }
 
     /**
-     * A command that was applied.
+     * The cached reply to an applied command.
      *
-     * @param index its entry
-     * @param checksum of the command, to tell another one under the same number
-     * @param size of its result's bytes; one of the negative constants if it has none
-     * @param result its result, or null if it was too long to be kept or has no bytes
+     * @param index the index of the command's entry
+     * @param checksum the command's checksum, to detect a reused sequence number
+     * @param size the size of the encoded result, or a negative size marker
+     * @param result the encoded result; null if it is too large or has no encoding
      */
     private record Answer(long index, int checksum, int size, byte @Nullable [] result) {
         int countedBytes() {
@@ -109,7 +106,7 @@ public final class Sessions {
         }
     }
 
-    /** The sessions as of one moment. */
+    /** A point-in-time copy of the sessions. */
     public static final class Pinned {
         private final List<Session> sessions;
 
@@ -117,7 +114,6 @@ public final class Sessions {
             this.sessions = sessions;
         }
 
-        /** Whether there is none. */
         boolean isEmpty() {
             return sessions.isEmpty();
         }
@@ -141,7 +137,7 @@ public final class Sessions {
         }
     }
 
-    /** By the index of each, which is its own; the one used last stands last. */
+    /** Keyed by the unique index of the opening entry, least recently used first. */
     private final LinkedHashMap<Long, Session> sessions = new LinkedHashMap<>(16, 0.75f, true);
 
     private long bytes;
@@ -149,19 +145,18 @@ public final class Sessions {
     /** The number of answers with {@link #UNKNOWN_SIZE} in all sessions. */
     private long unknownSizes;
 
-    /** How many sessions there are. */
     int size() {
         return sessions.size();
     }
 
-    /** What the limit in bytes is held against. */
+    /** The total counted against {@link #MAX_BYTES}. */
     long bytes() {
         return bytes;
     }
 
     /**
-     * Tells whether members that could encode the results of unknown size may have expired a session that is still open here.
-     * Otherwise such results have no influence on which commands are applied.
+     * Whether members that could encode the results of unknown size may have expired a session that is still open here.
+     * Otherwise such results do not affect which commands are applied.
      */
     boolean isExpiryUncertain() {
         return sessions.size() > 1 && bytes + unknownSizes * MAX_ANSWER_BYTES > MAX_BYTES;
@@ -176,7 +171,7 @@ public final class Sessions {
         return session.id;
     }
 
-    /** Closes a session; nothing happens if there is none. */
+    /** Closes a session if it exists. */
     void close(SessionId id) {
         Session session = sessions.get(id.index());
         if (session != null && session.id.equals(id)) {
@@ -191,9 +186,9 @@ public final class Sessions {
     }
 
     /**
-     * Looks what is known of a command, and notes that its session is in use.
+     * Looks up a command, and marks its session as recently used.
      *
-     * @return null if it is to be applied now
+     * @return null if the command is new and should be applied
      */
     @Nullable
     Outcome find(Envelope.InSession command) {
@@ -202,10 +197,10 @@ public final class Sessions {
             return new Outcome.Refused(
                     Failure.Kind.SESSION_EXPIRED,
                     "session " + command.session() + " is not known: it was closed, or it expired when others were"
-                            + " used and the limit of " + MOST + " sessions, or of " + MAX_BYTES
-                            + " bytes of their answers, was reached");
+                            + " used and the limit of " + MAX_SESSIONS + " sessions, or of " + MAX_BYTES
+                            + " bytes of cached results, was reached");
         }
-        forgetBelow(session, command.lowest());
+        discardBelow(session, command.lowest());
         long sequence = command.sequence();
         if (sequence < session.lowest) {
             return new Outcome.Refused(
@@ -215,7 +210,7 @@ public final class Sessions {
         }
         Answer answer = session.answers.get(sequence);
         if (answer != null) {
-            return remembered(session, sequence, answer, command);
+            return duplicateOutcome(session, sequence, answer, command);
         }
         if (sequence - session.lowest >= WINDOW) {
             return new Outcome.Refused(
@@ -226,12 +221,12 @@ public final class Sessions {
         return null;
     }
 
-    private static Outcome remembered(Session session, long sequence, Answer answer, Envelope.InSession command) {
+    private static Outcome duplicateOutcome(Session session, long sequence, Answer answer, Envelope.InSession command) {
         if (answer.checksum != checksum(command.payload())) {
             return new Outcome.Refused(
                     Failure.Kind.REFUSED_CONFIG,
                     "sequence: " + sequence + " of session " + session.id
-                            + " was another command's, which was applied at " + answer.index);
+                            + " was already used by another command, applied at " + answer.index);
         }
         if (answer.size == NULL) {
             return new Outcome.Applied(null);
@@ -247,68 +242,68 @@ public final class Sessions {
                     "the command was applied, once, at " + answer.index + "; its result "
                             + (answer.size < 0
                                     ? "could not be encoded"
-                                    : "of " + answer.size + " bytes is not kept, only up to " + MAX_ANSWER_BYTES));
+                                    : "of " + answer.size + " bytes is not kept; the limit is " + MAX_ANSWER_BYTES));
         }
         return new Outcome.Remembered(answer.result);
     }
 
-    private void forgetBelow(Session session, long lowest) {
+    private void discardBelow(Session session, long lowest) {
         if (lowest <= session.lowest) {
             return;
         }
         session.lowest = lowest;
-        Iterator<Answer> gone = session.answers.headMap(lowest).values().iterator();
-        while (gone.hasNext()) {
-            Answer answer = gone.next();
-            count(session, -answer.countedBytes());
+        Iterator<Answer> acknowledged = session.answers.headMap(lowest).values().iterator();
+        while (acknowledged.hasNext()) {
+            Answer answer = acknowledged.next();
+            addBytes(session, -answer.countedBytes());
             unknownSizes -= answer.size == UNKNOWN_SIZE ? 1 : 0;
-            gone.remove();
+            acknowledged.remove();
         }
     }
 
     /**
-     * Notes what came of a command that {@link #find} knew nothing of.
+     * Records the result of a new command, one for which {@link #find} returned null.
      *
-     * @param index its entry
-     * @param result its result, or null if that has no bytes
+     * @param index the index of the command's entry
+     * @param result the encoded result; null if it could not be encoded
      */
     void applied(Envelope.InSession command, long index, byte @Nullable [] result) {
         boolean kept = result != null && result.length <= MAX_ANSWER_BYTES;
-        note(command, index, result == null ? NO_BYTES : result.length, kept ? result : null);
+        cache(command, index, result == null ? NO_BYTES : result.length, kept ? result : null);
     }
 
-    /** Notes that a command was applied that {@link #find} knew nothing of, and that its result is null. */
-    void appliedToNull(Envelope.InSession command, long index) {
-        note(command, index, NULL, null);
+    /** Records that a new command returned null. */
+    void appliedWithNullResult(Envelope.InSession command, long index) {
+        cache(command, index, NULL, null);
     }
 
-    /** Notes that a new command was applied, and that its result has no bytes here although it may have on other members. */
+    /** Records a new command whose result could not be encoded here, although other members may have succeeded. */
     void appliedWithUnknownSize(Envelope.InSession command, long index) {
         unknownSizes++;
-        note(command, index, UNKNOWN_SIZE, null);
+        cache(command, index, UNKNOWN_SIZE, null);
     }
 
-    /** Notes that the state machine refused a command that {@link #find} knew nothing of. */
+    /** Records that the state machine refused a new command. */
     void refused(Envelope.InSession command, long index) {
-        note(command, index, REFUSED, null);
+        cache(command, index, REFUSED, null);
     }
 
-    private void note(Envelope.InSession command, long index, int size, byte @Nullable [] result) {
+    private void cache(Envelope.InSession command, long index, int size, byte @Nullable [] result) {
         Session session = Objects.requireNonNull(sessions.get(command.session().index()));
         Answer answer = new Answer(index, checksum(command.payload()), size, result);
         session.answers.put(command.sequence(), answer);
-        count(session, answer.countedBytes());
+        addBytes(session, answer.countedBytes());
         expire();
     }
 
-    private void count(Session session, int more) {
-        session.bytes += more;
-        bytes += more;
+    private void addBytes(Session session, int delta) {
+        session.bytes += delta;
+        bytes += delta;
     }
 
     private void expire() {
         Iterator<Session> eldest = sessions.values().iterator();
-        while (sessions.size() > 1 && (sessions.size() > MOST || bytes > MAX_BYTES)) {
+        while (sessions.size() > 1 && (sessions.size() > MAX_SESSIONS || bytes > MAX_BYTES)) {
             release(eldest.next());
             eldest.remove();
         }
@@ -320,14 +315,14 @@ public final class Sessions {
         return (int) checksum.getValue();
     }
 
-    /** The sessions as they are now, to be written while commands go on being applied. */
+    /** Copies the sessions, so that they can be written while further commands are applied. */
     Pinned pin() {
         List<Session> copies = new ArrayList<>(sessions.size());
         sessions.values().forEach(session -> copies.add(session.copy()));
         return new Pinned(copies);
     }
 
-    /** Takes over what a snapshot holds. */
+    /** Replaces the sessions with those of a snapshot. */
     void restore(Pinned pinned) {
         sessions.clear();
         bytes = 0;
@@ -344,7 +339,7 @@ public final class Sessions {
         return new Pinned(List.of());
     }
 
-    /** Reads what {@link Pinned#encode} wrote. */
+    /** The inverse of {@link Pinned#encode}. */
     static Pinned decode(byte[] encoded) throws MalformedException {
         ByteReader in = new ByteReader(encoded);
         int version = in.int8("version");

@@ -14,29 +14,29 @@ import java.io.OutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What stands before the application's state in a snapshot: magic, version, and the framework's part of the replicated
- * state, each piece with its length. The first version has the member table alone, and is written as long as there is
- * nothing else: versions that do not know sessions read it, too.
+ * The header before the application's state in a snapshot: magic, version, and the framework's replicated state in
+ * length-prefixed sections. Version 1 has only the member table. It is written whenever there is nothing else, so that
+ * versions without sessions can read it.
  *
- * @param table who is a member where
- * @param sessions the clients' sessions
+ * @param table the member table
+ * @param sessions the client sessions
  * @param hash the rolling hash; null if the snapshot has none
  */
 public record SnapshotHead(MemberTable table, Sessions.Pinned sessions, HashChain.@Nullable Point hash) {
     /** "CoraSnap" */
     private static final long MAGIC = 0x43_6f_72_61_53_6e_61_70L;
 
-    /** The newest that is known here. */
+    /** The newest supported version. */
     private static final int VERSION = 2;
 
     private static final int MAX_BYTES = 64 << 20;
 
-    /** The same with other members. */
+    /** A copy with the members of another configuration. */
     public SnapshotHead with(ConfState configuration) {
         return new SnapshotHead(table.withConfiguration(configuration, Ids.byId()), sessions, hash);
     }
 
-    /** The lowest version that can say it, in which it is written. */
+    /** The version to write: the lowest that can represent this header. */
     public int version() {
         return sessions.isEmpty() && hash == null ? 1 : VERSION;
     }
@@ -45,26 +45,26 @@ public record SnapshotHead(MemberTable table, Sessions.Pinned sessions, HashChai
         DataOutputStream data = new DataOutputStream(out);
         data.writeLong(MAGIC);
         data.writeInt(version());
-        writePiece(table.encode(), data);
+        writeSection(table.encode(), data);
         if (version() == 1) {
             data.flush();
             return;
         }
-        writePiece(sessions.encode(), data);
+        writeSection(sessions.encode(), data);
         ByteWriter chain = new ByteWriter();
         if (hash != null) {
             hash.write(chain);
         }
-        writePiece(chain.toByteArray(), data);
+        writeSection(chain.toByteArray(), data);
         data.flush();
     }
 
-    private static void writePiece(byte[] bytes, DataOutputStream data) throws IOException {
+    private static void writeSection(byte[] bytes, DataOutputStream data) throws IOException {
         data.writeInt(bytes.length);
         data.write(bytes);
     }
 
-    /** Reads the head and leaves the stream where the application's state begins. */
+    /** Reads the header, and leaves the stream at the start of the application's state. */
     public static SnapshotHead read(InputStream in) throws IOException {
         DataInputStream data = new DataInputStream(in);
         long magic = data.readLong();
@@ -76,16 +76,16 @@ public record SnapshotHead(MemberTable table, Sessions.Pinned sessions, HashChai
         if (version < 1 || version > VERSION) {
             throw new IOException("the snapshot's version " + version + " is not known here, update this node");
         }
-        String what = "member table";
+        String section = "member table";
         try {
-            MemberTable table = MemberTable.decode(readPiece(what, data));
-            what = "sessions";
-            Sessions.Pinned sessions = version == 1 ? Sessions.none() : Sessions.decode(readPiece(what, data));
-            what = "hash";
-            byte[] hash = version == 1 ? new byte[0] : readPiece(what, data);
+            MemberTable table = MemberTable.decode(readSection(section, data));
+            section = "sessions";
+            Sessions.Pinned sessions = version == 1 ? Sessions.none() : Sessions.decode(readSection(section, data));
+            section = "hash";
+            byte[] hash = version == 1 ? new byte[0] : readSection(section, data);
             return new SnapshotHead(table, sessions, hash.length == 0 ? null : point(hash));
         } catch (MalformedException e) {
-            throw new IOException("the snapshot's " + what + " cannot be read: " + e.getMessage(), e);
+            throw new IOException("the snapshot's " + section + " cannot be read: " + e.getMessage(), e);
         }
     }
 
@@ -96,16 +96,16 @@ public record SnapshotHead(MemberTable table, Sessions.Pinned sessions, HashChai
         return point;
     }
 
-    private static byte[] readPiece(String what, DataInputStream data) throws IOException {
+    private static byte[] readSection(String section, DataInputStream data) throws IOException {
         int length = data.readInt();
         if (length < 0 || length > MAX_BYTES) {
             throw new IOException(
-                    "the snapshot's " + what + " of " + length + " bytes must have at most " + MAX_BYTES + " bytes");
+                    "the snapshot's " + section + " of " + length + " bytes must have at most " + MAX_BYTES + " bytes");
         }
-        // Memory for what is there, whatever the length promises.
+        // readNBytes allocates only for bytes that exist; the length is untrusted.
         byte[] bytes = data.readNBytes(length);
         if (bytes.length < length) {
-            throw new EOFException("the snapshot's " + what + " of " + length + " bytes end after " + bytes.length);
+            throw new EOFException("the snapshot's " + section + " of " + length + " bytes end after " + bytes.length);
         }
         return bytes;
     }

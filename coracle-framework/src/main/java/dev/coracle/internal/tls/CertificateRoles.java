@@ -18,19 +18,19 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the other side of a connection may do by the alternative names of its certificate (RFC 5280 §4.2.1.6). A URI gives the
- * role: {@code coracle:client}, {@code coracle:administrator} or {@code coracle:member}. A member's certificate is for the
- * member that listens at a host among the names, or whose id stands behind the role, as in {@code coracle:member/3}.
+ * A peer's permissions, from its certificate's subject alternative names (RFC 5280 §4.2.1.6). A URI grants the role:
+ * {@code coracle:client}, {@code coracle:administrator} or {@code coracle:member}. A member certificate must also name
+ * the member's host, or its id as in {@code coracle:member/3}.
  *
- * @param names all alternative names that are texts
+ * @param names all alternative names that are strings
  */
 public record CertificateRoles(List<String> names) {
     private static final String CLIENT = "coracle:client";
     private static final String ADMINISTRATOR = "coracle:administrator";
     private static final String MEMBER = "coracle:member";
 
-    /** The requests of clients. Administrators may send these and the next ones, members all. */
-    private static final Set<Integer> OF_CLIENTS = Set.of(
+    /** Administrators may make these calls and {@link #ADMINISTRATOR_CALLS}; members may make any call. */
+    private static final Set<Integer> CLIENT_CALLS = Set.of(
             CallKind.DIALECT,
             CallKind.MEMBERS,
             CallKind.PROPOSE,
@@ -41,7 +41,7 @@ public record CertificateRoles(List<String> names) {
             CallKind.PROPOSE_IN_SESSION,
             CallKind.CLOSE_SESSION);
 
-    private static final Set<Integer> OF_ADMINISTRATORS = Set.of(
+    private static final Set<Integer> ADMINISTRATOR_CALLS = Set.of(
             CallKind.STATUS,
             CallKind.SNAPSHOT,
             CallKind.BACKUP,
@@ -50,7 +50,7 @@ public record CertificateRoles(List<String> names) {
             CallKind.CHANGE_ROLES,
             CallKind.LEAVE_JOINT);
 
-    /** The names of the certificate that the other side has shown; none if it has shown none. */
+    /** Reads the names from the peer's certificate; empty if it presented none. */
     public static CertificateRoles of(Connection connection) {
         SSLSession session = connection.session();
         List<String> names = new ArrayList<>();
@@ -64,63 +64,65 @@ public record CertificateRoles(List<String> names) {
                 }
             }
         } catch (SSLPeerUnverifiedException | CertificateParsingException e) {
-            // Whoever shows no certificate that can be read has no role.
+            // A peer without a readable certificate has no role.
         }
         return new CertificateRoles(List.copyOf(names));
     }
 
-    /** Decides about a request. */
+    /** Authorizes a call. */
     public Verdict mayCall(int kind) {
-        boolean administers = names.contains(ADMINISTRATOR);
+        boolean administrator = names.contains(ADMINISTRATOR);
         if (isMember()
-                || (OF_ADMINISTRATORS.contains(kind) && administers)
-                || (OF_CLIENTS.contains(kind) && (administers || names.contains(CLIENT)))) {
+                || (ADMINISTRATOR_CALLS.contains(kind) && administrator)
+                || (CLIENT_CALLS.contains(kind) && (administrator || names.contains(CLIENT)))) {
             return Verdict.ACCEPTED;
         }
         return refused(
-                OF_ADMINISTRATORS.contains(kind) || OF_CLIENTS.contains(kind)
+                ADMINISTRATOR_CALLS.contains(kind) || CLIENT_CALLS.contains(kind)
                         ? "the certificate does not allow this request"
                         : "the certificate is not that of a member");
     }
 
-    /** Decides about a request of raftify's service, which are those of nodes and administrators. */
+    /** Authorizes a request that only members and administrators may send. */
     public Verdict mayAdminister() {
         return mayCall(CallKind.STATUS);
     }
 
     /**
-     * Decides whether the other side is a member.
+     * Checks that the certificate belongs to the given member.
      *
-     * @param address where the member is known to listen; null or empty if that is not known
+     * @param address the member's known address; null or empty if unknown
      */
     public Verdict maySpeakAs(long id, @Nullable String address) {
         if (!isMember()) {
             return refused("the certificate is not that of a member");
         }
-        boolean fits = names.contains(MEMBER + '/' + Long.toUnsignedString(id))
+        boolean matches = names.contains(MEMBER + '/' + Long.toUnsignedString(id))
                 || address == null
                 || address.isEmpty()
                 || names.stream()
-                        .anyMatch(name ->
-                                stands(name, HostPort.parse(address, "address").host()));
-        return fits ? Verdict.ACCEPTED : refused("the certificate is not that of " + Ids.nameOf(id) + " at " + address);
+                        .anyMatch(name -> matchesHost(
+                                name, HostPort.parse(address, "address").host()));
+        return matches
+                ? Verdict.ACCEPTED
+                : refused("the certificate is not that of " + Ids.nameOf(id) + " at " + address);
     }
 
     private boolean isMember() {
         return names.stream().anyMatch(name -> name.equals(MEMBER) || name.startsWith(MEMBER + '/'));
     }
 
-    /** Tells whether a name stands for a host: the same, or one with a star for the first label (RFC 6125 §6.4.3). */
-    private static boolean stands(String name, String host) {
-        String wanted = host.toLowerCase(Locale.ROOT);
-        int dot = wanted.indexOf('.');
-        return name.equals(wanted) || (dot > 0 && name.equals('*' + wanted.substring(dot)));
+    /** Whether a name matches a host, exactly or with a wildcard as its first label (RFC 6125 §6.4.3). */
+    private static boolean matchesHost(String name, String host) {
+        String normalized = host.toLowerCase(Locale.ROOT);
+        int dot = normalized.indexOf('.');
+        return name.equals(normalized) || (dot > 0 && name.equals('*' + normalized.substring(dot)));
     }
 
-    private Verdict refused(String text) {
+    private Verdict refused(String reason) {
         return Verdict.refused(
                 RefusalCode.IDENTITY,
-                text + ": its alternative names are " + names + "; " + CLIENT + ", " + ADMINISTRATOR + " or " + MEMBER
-                        + " among them gives a role, and the latter needs the member's host or " + MEMBER + "/ID, too");
+                reason + ": its alternative names are " + names + "; " + CLIENT + ", " + ADMINISTRATOR + " or " + MEMBER
+                        + " grants a role, and a member also needs its host or " + MEMBER + "/ID");
     }
 }

@@ -10,8 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has refused certificates logged: the other side hears of an alert without the reason, and TLS logs none. One that comes again
- * and again is logged once.
+ * Logs why a certificate was refused: the peer only gets an alert without the reason, and TLS logs nothing. Consecutive
+ * identical refusals are logged once.
  */
 public final class LoggingTrustManager extends X509ExtendedTrustManager {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
@@ -20,24 +20,24 @@ public final class LoggingTrustManager extends X509ExtendedTrustManager {
         void run() throws CertificateException;
     }
 
-    private final X509ExtendedTrustManager trusted;
+    private final X509ExtendedTrustManager delegate;
     private volatile String lastRefusal = "";
 
-    public LoggingTrustManager(X509ExtendedTrustManager trusted) {
-        this.trusted = trusted;
+    public LoggingTrustManager(X509ExtendedTrustManager delegate) {
+        this.delegate = delegate;
     }
 
-    private void noteRefusal(X509Certificate[] chain, Check check) throws CertificateException {
+    private void checkAndLog(X509Certificate[] chain, Check check) throws CertificateException {
         try {
             check.run();
         } catch (CertificateException e) {
             String subject = chain.length == 0
                     ? "a connection without a certificate"
                     : "the certificate of " + chain[0].getSubjectX500Principal().getName();
-            String text = subject + " is refused: " + e.getMessage();
-            if (!text.equals(lastRefusal)) {
-                lastRefusal = text;
-                LOG.warn(text);
+            String message = subject + " is refused: " + e.getMessage();
+            if (!message.equals(lastRefusal)) {
+                lastRefusal = message;
+                LOG.warn(message);
             }
             throw e;
         }
@@ -45,36 +45,36 @@ public final class LoggingTrustManager extends X509ExtendedTrustManager {
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type) throws CertificateException {
-        noteRefusal(chain, () -> trusted.checkClientTrusted(chain, type));
+        checkAndLog(chain, () -> delegate.checkClientTrusted(chain, type));
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket) throws CertificateException {
-        noteRefusal(chain, () -> trusted.checkClientTrusted(chain, type, socket));
+        checkAndLog(chain, () -> delegate.checkClientTrusted(chain, type, socket));
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine) throws CertificateException {
-        noteRefusal(chain, () -> trusted.checkClientTrusted(chain, type, engine));
+        checkAndLog(chain, () -> delegate.checkClientTrusted(chain, type, engine));
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type) throws CertificateException {
-        noteRefusal(chain, () -> trusted.checkServerTrusted(chain, type));
+        checkAndLog(chain, () -> delegate.checkServerTrusted(chain, type));
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket) throws CertificateException {
-        noteRefusal(chain, () -> trusted.checkServerTrusted(chain, type, socket));
+        checkAndLog(chain, () -> delegate.checkServerTrusted(chain, type, socket));
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine) throws CertificateException {
-        noteRefusal(chain, () -> trusted.checkServerTrusted(chain, type, engine));
+        checkAndLog(chain, () -> delegate.checkServerTrusted(chain, type, engine));
     }
 
     @Override
     public X509Certificate[] getAcceptedIssuers() {
-        return trusted.getAcceptedIssuers();
+        return delegate.getAcceptedIssuers();
     }
 }

@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The blocks of a PEM file (RFC 7468). Text around the blocks, and how its lines end, do not matter. */
+/** The blocks of a PEM file (RFC 7468). Surrounding text and line endings are ignored. */
 public final class PemFile {
     private static final Pattern BLOCK =
             Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----(.*?)-----END \\1-----", Pattern.DOTALL);
@@ -63,7 +63,7 @@ public final class PemFile {
         }
     }
 
-    private IllegalArgumentException fault(String text) {
+    private IllegalArgumentException invalid(String text) {
         return new IllegalArgumentException(path + " " + text);
     }
 
@@ -77,25 +77,25 @@ public final class PemFile {
             }
         }
         if (found.isEmpty()) {
-            throw fault("holds no certificate; it must be a PEM file, which has lines with BEGIN CERTIFICATE");
+            throw invalid("holds no certificate; it must be a PEM file, which has lines with BEGIN CERTIFICATE");
         }
         return found.toArray(X509Certificate[]::new);
     }
 
-    /** The private key, which must be that of a certificate. */
+    /** The private key, which must match the certificate. */
     public PrivateKey privateKey(X509Certificate certificate) throws GeneralSecurityException {
         for (Block block : blocks) {
             if (block.label.equals("PRIVATE KEY")) {
                 PrivateKey key = key(block, certificate.getPublicKey().getAlgorithm());
-                if (!belongTogether(key, certificate)) {
-                    throw fault("holds the key of another certificate than "
+                if (!matches(key, certificate)) {
+                    throw invalid("holds a key that does not match the certificate of "
                             + certificate.getSubjectX500Principal().getName());
                 }
                 return key;
             }
         }
         String others = blocks.isEmpty() ? "" : "; it has " + blocks.get(0).label;
-        throw fault("holds no private key that can be read" + others
+        throw invalid("holds no private key that can be read" + others
                 + ". It must be PKCS #8 and not encrypted: openssl pkcs8 -topk8 -nocrypt makes such a file");
     }
 
@@ -103,11 +103,11 @@ public final class PemFile {
         try {
             return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(block.bytes));
         } catch (InvalidKeySpecException e) {
-            throw fault("holds no " + algorithm + " key, as the certificate needs");
+            throw invalid("holds no " + algorithm + " key, as the certificate needs");
         }
     }
 
-    private static boolean belongTogether(PrivateKey key, X509Certificate certificate) throws GeneralSecurityException {
+    private static boolean matches(PrivateKey key, X509Certificate certificate) throws GeneralSecurityException {
         String algorithm = key.getAlgorithm();
         Signature signature = Signature.getInstance(
                 algorithm.equals("RSA") ? "SHA256withRSA" : algorithm.equals("EC") ? "SHA256withECDSA" : algorithm);

@@ -14,9 +14,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * The threads that run the callbacks of futures in the real world. A small fork-join pool does the work, since it needs few
- * wake-ups. While callbacks block all of its threads, spare threads take over, so that slow callbacks delay others by about
- * {@link #CHECK_NANOS} only. All threads are daemons.
+ * The daemon threads that run the callbacks of futures in production. A small fork-join pool does the work, since it
+ * needs few wake-ups. While callbacks block all its threads, spare threads take over, so slow callbacks delay others by
+ * only about {@link #CHECK_NANOS}.
  */
 final class CallbackPool implements Executor {
     private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -32,7 +32,7 @@ final class CallbackPool implements Executor {
             });
 
     /** Whether a check is scheduled. One follows every task that enters the pool. */
-    private final AtomicBoolean watched = new AtomicBoolean();
+    private final AtomicBoolean checkScheduled = new AtomicBoolean();
 
     /** Set when a check finds tasks waiting, and cleared as soon as a thread of the pool is free. */
     private volatile boolean blocked;
@@ -64,39 +64,39 @@ final class CallbackPool implements Executor {
     public void execute(Runnable task) {
         if (!blocked || !maybeRunOnSpare(task)) {
             pool.execute(task);
-            watch();
+            scheduleCheck();
         }
     }
 
-    private void watch() {
-        if (!watched.get() && watched.compareAndSet(false, true)) {
+    private void scheduleCheck() {
+        if (!checkScheduled.get() && checkScheduled.compareAndSet(false, true)) {
             watcher.schedule(this::check, CHECK_NANOS);
         }
     }
 
     private void check() {
-        watched.set(false);
+        checkScheduled.set(false);
         List<ForkJoinTask<?>> waiting = pool.drain();
         if (waiting.isEmpty()) {
             return;
         }
         blocked = true;
-        watch();
-        boolean room = true;
+        scheduleCheck();
+        boolean spareAvailable = true;
         for (ForkJoinTask<?> task : waiting) {
-            room = room && maybeRunOnSpare(task::quietlyInvoke);
-            if (!room) {
+            spareAvailable = spareAvailable && maybeRunOnSpare(task::quietlyInvoke);
+            if (!spareAvailable) {
                 pool.execute(task);
             }
         }
-        if (room) {
+        if (spareAvailable) {
             pool.execute(this::probe);
         } else {
             blocked = false;
         }
     }
 
-    /** Notes that the pool has a free thread, unless the next check has moved this task to a spare one. */
+    /** Records that the pool has a free thread, unless the next check has moved this task to a spare one. */
     private void probe() {
         if (ForkJoinTask.inForkJoinPool()) {
             blocked = false;

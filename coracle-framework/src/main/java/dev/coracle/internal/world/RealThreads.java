@@ -22,7 +22,7 @@ public final class RealThreads implements World.Threads {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
     /** Shared by all members and clients of the process, since callbacks may still run after these are closed. */
-    private static final Executor DEPENDENTS = new CallbackPool(
+    private static final Executor CALLBACKS = new CallbackPool(
             Math.max(2, Runtime.getRuntime().availableProcessors() - 1),
             new RealThreads().worker("coracle-callback-watcher"));
 
@@ -51,7 +51,7 @@ public final class RealThreads implements World.Threads {
 
     @Override
     public Executor dependents() {
-        return DEPENDENTS;
+        return CALLBACKS;
     }
 
     @Override
@@ -59,7 +59,7 @@ public final class RealThreads implements World.Threads {
         try {
             future.get();
         } catch (ExecutionException | CancellationException e) {
-            // How it is done is the caller's to see.
+            // The caller inspects the outcome.
         }
     }
 
@@ -88,7 +88,7 @@ public final class RealThreads implements World.Threads {
             try {
                 var unused = executor.schedule(() -> run(task), delayNanos, TimeUnit.NANOSECONDS);
             } catch (RejectedExecutionException e) {
-                // It has ended.
+                // The worker is closed.
             }
         }
 

@@ -9,7 +9,7 @@ public final class Waits {
 
     private Waits() {}
 
-    /** Waits for a part of a start. */
+    /** Waits for a startup step. An interrupt fails the start. */
     public static void duringStart(World.Threads threads, CompletableFuture<?> future) throws StartException {
         try {
             threads.await(future);
@@ -19,7 +19,7 @@ public final class Waits {
         }
     }
 
-    /** Waits, and leaves an interruption for later. */
+    /** Waits despite interrupts, and restores the interrupt flag afterwards. */
     public static void uninterruptibly(World.Threads threads, CompletableFuture<?> future) {
         boolean interrupted = false;
         while (!future.isDone()) {

@@ -341,7 +341,7 @@ class RecordCodecTest {
         refuses(
                 Codec.records(Positive.class),
                 Codec.records(Loose.class).encode(new Loose(-1)),
-                "Positive: its constructor refuses what was read: java.lang.IllegalStateException: value: -1");
+                "Positive: its constructor rejected the decoded values: java.lang.IllegalStateException: value: -1");
         assertThatThrownBy(() -> Codec.records(Tags.class).encode(new Tags(Set.of("\ud800"), null)))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("Tags.set: text: it has an unpaired surrogate");
@@ -349,10 +349,10 @@ class RecordCodecTest {
         assertThat(nodes.decode(nodes.encode(chain(100)))).isEqualTo(chain(100));
         assertThatThrownBy(() -> nodes.encode(chain(101)))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("more than 100 records stand in each other");
+                .hasMessageContaining("more than 100 records are nested");
         byte[] deep = new byte[500];
         Arrays.fill(deep, (byte) 2);
-        refuses(nodes, deep, "more than 100 records stand in each other");
+        refuses(nodes, deep, "more than 100 records are nested");
     }
 
     record Dated(Date date) {}
@@ -379,7 +379,7 @@ class RecordCodecTest {
 
     @Test
     void typesThatCannotBeAreRefusedAtOnce() {
-        refused(Dated.class, "Dated.date: java.util.Date cannot be encoded; allowed are a primitive type");
+        refused(Dated.class, "Dated.date: java.util.Date cannot be encoded; use a primitive type");
         refused(Outer.class, "Dated.date: java.util.Date cannot be encoded");
         refused(Raw.class, "Raw.list: java.util.List cannot be encoded");
         refused(Generic.class, "Generic.value: T cannot be encoded");
@@ -416,8 +416,8 @@ class RecordCodecTest {
         List<Shape> shapes = List.of(Shape.Fixed.NONE, new Shape.Circle(1));
         assertThat(list.decode(list.encode(shapes))).isEqualTo(shapes);
         assertThat(list.decode(list.encode(List.of()))).isEmpty();
-        refuses(list, new byte[] {0}, "there must be no null");
-        refuses(list, new byte[] {9}, "a size of 8 does not fit the 0 bytes that are left");
+        refuses(list, new byte[] {0}, "null is not allowed");
+        refuses(list, new byte[] {9}, "a size of 8 does not fit the 0 remaining bytes");
 
         Codec<Integer> own = Codec.of(value -> new byte[value], bytes -> (int) bytes[0]);
         assertThat(own.decode(own.encode(3))).isZero();

@@ -80,7 +80,7 @@ class RecordModulesTest {
                 .containsExactly(
                         "Visible[value=4]",
                         "Hidden[value=5]",
-                        "Closed: its module must let it be read, by \"opens shop.closed to dev.coracle;\""
+                        "Closed: its module must allow reflection with \"opens shop.closed to dev.coracle;\""
                                 + " in the module-info of shop");
         assertThat(process.waitFor()).isZero();
     }

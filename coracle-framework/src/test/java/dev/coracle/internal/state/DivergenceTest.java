@@ -128,7 +128,7 @@ class DivergenceTest {
         StopReason reason = victim.stopped().get(30, TimeUnit.SECONDS);
         assertThat(reason.kind()).isEqualTo(StopReason.Kind.FAILED);
         assertThat(reason.text())
-                .startsWith("node " + damaged + " has applied something else than node " + leader.id()
+                .startsWith("node " + damaged + " has applied different entries than node " + leader.id()
                         + ", with which a majority agrees: up to index ")
                 .contains("KEEP IT")
                 .endsWith("remove the member, and let it join again with an empty one");
@@ -140,7 +140,7 @@ class DivergenceTest {
         String name = Cluster.nameOf(damaged);
         cluster.stop(name);
         Raft<String, Long, Journal> again = cluster.start(name, builder -> builder.raftAddress(victim.raftAddress()));
-        assertThat(again.stopped().get(30, TimeUnit.SECONDS).text()).contains(" has applied something else than ");
+        assertThat(again.stopped().get(30, TimeUnit.SECONDS).text()).contains(" has applied different entries than ");
         leader.remove(damaged).join();
         Raft<String, Long, Journal> fresh = cluster.start("fresh", builder -> builder.join(leader.raftAddress()));
         assertThat(lines(fresh)).containsExactly("zero", "right", "three");
@@ -155,7 +155,7 @@ class DivergenceTest {
         isDamaged = id -> true;
         leader.propose("right").join();
         assertThat(leader.stopped().get(30, TimeUnit.SECONDS).text())
-                .startsWith("node " + leader.id() + " leads and has applied something else than a majority of its"
+                .startsWith("node " + leader.id() + " leads and has applied different entries than a majority of its"
                         + " cluster: up to index ");
         List<Raft<String, Long, Journal>> others =
                 rafts.stream().filter(raft -> raft != leader).toList();

@@ -77,7 +77,7 @@ class HashChainTest {
         HashChain other = new HashChain();
         fill(other, 1, 50);
         chain.watch(50);
-        fill(chain, 11, 50 + HashChain.REMEMBERED);
+        fill(chain, 11, 50 + HashChain.HISTORY_SIZE);
         assertThat(chain.at(51)).isNotNull();
         assertThat(chain.at(49)).isNull();
         assertThat(chain.at(50)).isEqualTo(other.end());
@@ -89,15 +89,15 @@ class HashChainTest {
         Point ten = chain.end();
         chain.watch(12);
         chain.add(14, 1, data(14));
-        fill(chain, 15, 14 + 2 * HashChain.REMEMBERED);
+        fill(chain, 15, 14 + 2 * HashChain.HISTORY_SIZE);
         assertThat(chain.at(12)).isEqualTo(new Point(0, 12, ten.hash()));
     }
 
     @Test
     void whatIsWatchedTooLateIsNotKnown() {
-        fill(chain, 1, HashChain.REMEMBERED + 100);
+        fill(chain, 1, HashChain.HISTORY_SIZE + 100);
         chain.watch(50);
-        fill(chain, HashChain.REMEMBERED + 101, HashChain.REMEMBERED + 200);
+        fill(chain, HashChain.HISTORY_SIZE + 101, HashChain.HISTORY_SIZE + 200);
         assertThat(chain.at(50)).isNull();
     }
 

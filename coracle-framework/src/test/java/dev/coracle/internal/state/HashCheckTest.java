@@ -112,7 +112,7 @@ class HashCheckTest {
         assertThatThrownBy(() -> heartbeat(1, 2, 3))
                 .isInstanceOf(DivergedException.class)
                 .hasMessageStartingWith(
-                        "node 3 has applied something else than node 1, with which a majority agrees: up to index 12 the"
+                        "node 3 has applied different entries than node 1, with which a majority agrees: up to index 12 the"
                                 + " hash of all entries is " + own + " here and " + leaders + " there. ");
     }
 
@@ -144,11 +144,11 @@ class HashCheckTest {
         assertThatThrownBy(() -> heartbeat(1, 2, 3))
                 .isInstanceOf(DivergedException.class)
                 .hasMessageStartingWith(
-                        "node 1 leads and has applied something else than a majority of its cluster: up to"
+                        "node 1 leads and has applied different entries than a majority of its cluster: up to"
                                 + " index 5 ")
                 .hasMessageContaining("on node 3");
         // The others agree with the next leader, and nothing is held against them.
-        for (int i = 0; i < 2 * HashCheck.PATIENCE; i++) {
+        for (int i = 0; i < 2 * HashCheck.MAX_MISMATCH_HEARTBEATS; i++) {
             heartbeat(2, 3);
         }
     }
@@ -175,14 +175,14 @@ class HashCheckTest {
         start(2);
         node(1).apply(1, 1);
         node(2).applyWrongly(1);
-        for (int i = 0; i < HashCheck.PATIENCE; i++) {
+        for (int i = 0; i < HashCheck.MAX_MISMATCH_HEARTBEATS; i++) {
             applyAll(2 + i, 2 + i);
             heartbeat(1, 2);
         }
         assertThatThrownBy(() -> heartbeat(1, 2))
                 .isInstanceOf(DivergedException.class)
                 .hasMessageStartingWith(
-                        "node 2 has applied something else than node 1, its leader, and no majority says");
+                        "node 2 has applied different entries than node 1, its leader, and no majority says");
     }
 
     @Test

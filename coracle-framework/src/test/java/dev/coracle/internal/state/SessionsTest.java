@@ -62,7 +62,7 @@ class SessionsTest {
         apply(command(session, 1, 1, 1), 6, RESULT);
         Sessions.Outcome.Refused refused = refusal(command(session, 1, 1, 2));
         assertThat(refused.kind()).isEqualTo(Failure.Kind.REFUSED_CONFIG);
-        assertThat(refused.text()).contains("was another command's, which was applied at 6");
+        assertThat(refused.text()).contains("was already used by another command, applied at 6");
     }
 
     @Test
@@ -105,14 +105,14 @@ class SessionsTest {
         SessionId first = sessions.open(1, 77);
         SessionId second = sessions.open(2, 77);
         apply(command(second, 1, 1, 1), 3, RESULT);
-        for (int i = 2; i < Sessions.MOST; i++) {
+        for (int i = 2; i < Sessions.MAX_SESSIONS; i++) {
             sessions.open(2 + i, 77);
         }
-        assertThat(sessions.size()).isEqualTo(Sessions.MOST);
+        assertThat(sessions.size()).isEqualTo(Sessions.MAX_SESSIONS);
         // Used, if only by a try that changes nothing.
         assertThat(sessions.find(command(first, 1, 1, 1))).isNull();
         sessions.open(9_000, 77);
-        assertThat(sessions.size()).isEqualTo(Sessions.MOST);
+        assertThat(sessions.size()).isEqualTo(Sessions.MAX_SESSIONS);
         assertThat(sessions.find(command(first, 1, 1, 1))).isNull();
         // That it applied something is forgotten, and so it must not be applied anew.
         assertThat(refusal(command(second, 1, 1, 1)).kind()).isEqualTo(Failure.Kind.SESSION_EXPIRED);
@@ -169,7 +169,7 @@ class SessionsTest {
         restored.restore(Sessions.decode(pinned.encode()));
         assertThat(restored.size()).isEqualTo(2);
         assertThat(restored.pin().encode()).isEqualTo(pinned.encode());
-        for (int i = 1; i < Sessions.MOST; i++) {
+        for (int i = 1; i < Sessions.MAX_SESSIONS; i++) {
             restored.open(10 + i, 77);
         }
         assertThat(restored.find(command(second, 1, 1, 1)))
