@@ -1,14 +1,17 @@
 package dev.coracle.internal.bytes;
 
-import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 
 /** Writes the framework's encodings: fixed-width big-endian numbers, and length-prefixed strings and bytes. */
 public final class ByteWriter {
-    private final ByteArrayOutputStream out = new ByteArrayOutputStream();
+    // Not a ByteArrayOutputStream, which takes a lock for each byte.
+    private byte[] buffer = new byte[32];
+    private int length;
 
     public ByteWriter int8(int value) {
-        out.write(value);
+        reserve(1);
+        buffer[length++] = (byte) value;
         return this;
     }
 
@@ -25,14 +28,14 @@ public final class ByteWriter {
     }
 
     public ByteWriter bytes(byte[] value) {
-        int32(value.length);
-        out.writeBytes(value);
-        return this;
+        return int32(value.length).rest(value);
     }
 
     /** Writes trailing bytes without a length, for {@link ByteReader#rest}. */
     public ByteWriter rest(byte[] value) {
-        out.writeBytes(value);
+        reserve(value.length);
+        System.arraycopy(value, 0, buffer, length, value.length);
+        length += value.length;
         return this;
     }
 
@@ -41,6 +44,12 @@ public final class ByteWriter {
     }
 
     public byte[] toByteArray() {
-        return out.toByteArray();
+        return Arrays.copyOf(buffer, length);
+    }
+
+    private void reserve(int more) {
+        if (more > buffer.length - length) {
+            buffer = Arrays.copyOf(buffer, Math.max(Math.addExact(length, more), 2 * buffer.length));
+        }
     }
 }
