@@ -3,20 +3,17 @@ package dev.coracle.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
-import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** As {@link SimulationTest}, with more seeds, and with others each time; those that fail are printed. */
+/** As {@link SimulationTest}, with more seeds. {@code coracle simulate} runs any others. */
 @Tag("long")
 class SimulationLongTest {
     private static final int SEEDS = 2_000;
 
     /** After how long no further one of the fixed seeds begins, on a slow machine. */
     private static final Duration FIXED = Duration.ofSeconds(Integer.getInteger("coracle.fixed.seconds", 90));
-
-    private static final Duration FRESH = Duration.ofSeconds(Integer.getInteger("coracle.fresh.seconds", 90));
 
     @Test
     void fixedSeeds() {
@@ -30,19 +27,6 @@ class SimulationLongTest {
         System.out.printf(
                 "SimulationLongTest: %d seeds in %d s, %d events a second%n",
                 sum.seeds(), nanos / 1_000_000_000, (long) (sum.events() / (nanos / 1e9)));
-        assertThat(sum.failures()).isEmpty();
-    }
-
-    @Test
-    void freshSeeds() {
-        SplittableRandom random = new SplittableRandom();
-        long begin = System.nanoTime();
-        SeedRange.Sum sum = SeedRange.run(() -> {
-            synchronized (random) {
-                return System.nanoTime() - begin < FRESH.toNanos() ? random.nextLong(Long.MAX_VALUE) : -1;
-            }
-        });
-        System.out.println("SimulationLongTest: " + sum.seeds() + " fresh seeds, " + sum.faults());
         assertThat(sum.failures()).isEmpty();
     }
 }
