@@ -306,7 +306,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
         }
         Promise<BackupSource.Opened> promise = requests.newPromise();
         engine.backups()
-                .open(requests.deadline(PendingRequests.LONGEST), requests.newRequest(promise, 0), promise::fail);
+                .open(requests.deadline(PendingRequests.MAX_TIMEOUT), requests.newRequest(promise, 0), promise::fail);
         BackupSource.Opened opened;
         try {
             opened = await(promise);

@@ -136,7 +136,7 @@ public final class StoppedMember implements AutoCloseable {
             done = true;
             return member;
         } catch (IOException e) {
-            throw ClusterFile.failed("read", path, e);
+            throw ClusterFile.ioFailure("read", path, e);
         } finally {
             if (!done) {
                 close(log, directory);
@@ -184,7 +184,7 @@ public final class StoppedMember implements AutoCloseable {
             // Last, since it ends the restore: until then no member starts here, and another restore may begin.
             directory.setAwaitsVote(false);
             directory.setFounder(false);
-            directory.become(file);
+            directory.setClusterFile(file);
         }
     }
 
@@ -326,7 +326,7 @@ public final class StoppedMember implements AutoCloseable {
         List<Entry> entries = prepareChanges();
         // A member that changed its cluster and not yet its log waits for a majority that cannot come; the other way
         // round it would lead in the old cluster.
-        directory.become(file.inNewCluster(newClusterId(world)));
+        directory.setClusterFile(file.inNewCluster(newClusterId(world)));
         directory.setAwaitsVote(false);
         directory.setFounder(false);
         commit(entries);
@@ -368,17 +368,17 @@ public final class StoppedMember implements AutoCloseable {
         if (now.isJoint()) {
             changes.add(ConfChangeV2.LEAVE_JOINT);
         }
-        changes.add(
-                change(ConfChangeType.ADD_NODE, file.id(), new MemberTable.Known(file.address(), file.incarnation())));
+        changes.add(change(
+                ConfChangeType.ADD_NODE, file.id(), new MemberTable.Details(file.address(), file.incarnation())));
         for (long id : ids(now)) {
             if (id != file.id()) {
-                changes.add(change(ConfChangeType.REMOVE_NODE, id, MemberTable.Known.NOTHING));
+                changes.add(change(ConfChangeType.REMOVE_NODE, id, MemberTable.Details.NOTHING));
             }
         }
         return changes;
     }
 
-    private static ConfChangeV2 change(ConfChangeType type, long id, MemberTable.Known known) {
+    private static ConfChangeV2 change(ConfChangeType type, long id, MemberTable.Details known) {
         return new ConfChangeV2(
                 ConfChangeTransition.AUTO, List.of(new ConfChangeSingle(type, id)), MemberContext.encode(known));
     }

@@ -66,9 +66,9 @@ class MutatedEncodingsTest {
     }
 
     private static MemberTable table() {
-        SortedMap<Long, MemberTable.Known> news = Ids.byId();
-        news.put(1L, new MemberTable.Known("127.0.0.1:60061", 7));
-        news.put(2L, new MemberTable.Known("[::1]:60062", 0));
+        SortedMap<Long, MemberTable.Details> news = Ids.byId();
+        news.put(1L, new MemberTable.Details("127.0.0.1:60061", 7));
+        news.put(2L, new MemberTable.Details("[::1]:60062", 0));
         return MemberTable.EMPTY.withConfiguration(ConfState.ofVoters(1L, 2L), news);
     }
 
@@ -87,7 +87,7 @@ class MutatedEncodingsTest {
             mutate(mutations, sample, ROUNDS, Envelope::decode);
         }
         List<ConfChangeSingle> one = List.of(new ConfChangeSingle(ConfChangeType.ADD_NODE, 4));
-        Bytes context = MemberContext.encode(new MemberTable.Known("localhost:1", 5));
+        Bytes context = MemberContext.encode(new MemberTable.Details("localhost:1", 5));
         mutate(
                 mutations,
                 context.array(),

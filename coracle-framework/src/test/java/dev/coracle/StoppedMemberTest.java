@@ -130,9 +130,9 @@ class StoppedMemberTest {
                             new ConfChangeSingle(ConfChangeType.ADD_NODE, 8),
                             new ConfChangeSingle(ConfChangeType.REMOVE_NODE, 1)),
                     MemberContext.encode(
-                            new MemberTable.Known("127.0.0.1:7", 7),
-                            new MemberTable.Known("127.0.0.1:8", 8),
-                            MemberTable.Known.NOTHING));
+                            new MemberTable.Details("127.0.0.1:7", 7),
+                            new MemberTable.Details("127.0.0.1:8", 8),
+                            MemberTable.Details.NOTHING));
             log.append(
                     0,
                     HardState.EMPTY,

@@ -29,7 +29,7 @@ public final class MachineUse<C, R extends @Nullable Object> implements StateMac
     }
 
     /** Saves the initial state now instead of at the first command. Applier thread only. */
-    public void keepFirstState() {
+    public void saveInitialState() {
         initial.save(machine);
     }
 

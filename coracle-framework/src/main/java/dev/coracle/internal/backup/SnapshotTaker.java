@@ -45,7 +45,7 @@ public final class SnapshotTaker {
         this.context = context;
         this.members = members;
         this.route = route;
-        this.requestTimeoutNanos = Collections.min(List.of(requestTimeout, PendingRequests.LONGEST))
+        this.requestTimeoutNanos = Collections.min(List.of(requestTimeout, PendingRequests.MAX_TIMEOUT))
                 .toNanos();
         this.leaderTimeoutNanos = Math.min(3 * electionNanos, requestTimeoutNanos / 2);
     }

@@ -100,7 +100,7 @@ final class ClientTarget {
         long leftNanos = tryNanos + attempt.deadlineNanos() - attempt.tryDeadlineNanos();
         LeaderTask<?> task = attempt.task();
         // Without relaying, a member of any version says at once that it no longer leads.
-        byte[] request = TaskCodec.request(task, relays, Attempt.lessMargin(leftNanos));
+        byte[] request = TaskCodec.request(task, relays, Attempt.forwardedTimeout(leftNanos));
         CompletableFuture<byte[]> sent = Calls.send(
                 caller, found.clusterId(), found.address(), task.kind(), request, Duration.ofNanos(leftNanos));
         var unused = call.abandoned.whenComplete((reply, error) -> sent.cancel(false));
@@ -112,7 +112,7 @@ final class ClientTarget {
             if (error == null) {
                 repliedSinceTick = true;
                 recordFailure(attempt, reply);
-                attempt.answered(reply, leader);
+                attempt.onReply(reply, leader);
             } else {
                 Failure failure = Calls.leaderFailure(error, leader);
                 recordFailure(attempt, failure);

@@ -79,7 +79,7 @@ public final class OperatorCalls {
 
     private CompletableFuture<List<MemberReport>> reports(MembersReply found) {
         // An unresponsive member must be reported as such before the whole request times out.
-        Duration statusTimeout = Collections.min(List.of(StatusCall.PATIENCE, timeout.dividedBy(2)));
+        Duration statusTimeout = Collections.min(List.of(StatusCall.TIMEOUT, timeout.dividedBy(2)));
         List<CompletableFuture<MemberReport>> reports = found.list().members().stream()
                 .map(member -> StatusCall.ask(caller, found.clusterId(), member, statusTimeout))
                 .toList();
@@ -120,7 +120,7 @@ public final class OperatorCalls {
             }
             byte[] request = new ByteWriter()
                     .int64(commit)
-                    .int64(Attempt.lessMargin(timeout.toNanos()))
+                    .int64(Attempt.forwardedTimeout(timeout.toNanos()))
                     .toByteArray();
             return call(clusterId, address, CallKind.AWAIT_APPLIED, request, timeout)
                     .thenCompose(applied -> takeSnapshot(clusterId, address))

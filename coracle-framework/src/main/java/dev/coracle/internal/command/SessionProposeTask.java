@@ -71,7 +71,7 @@ public final class SessionProposeTask<R extends @Nullable Object> extends Comman
             } else {
                 reply.failed(failure);
             }
-        } else if (outcome instanceof Sessions.Outcome.Remembered remembered) {
+        } else if (outcome instanceof Sessions.Outcome.Cached remembered) {
             decode(remembered.result(), reply instanceof Attempt<R> attempt ? attempt.watched() : reply);
         } else {
             throw Check.unreachable("unexpected outcome of a session command");

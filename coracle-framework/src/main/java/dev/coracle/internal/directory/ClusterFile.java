@@ -173,7 +173,7 @@ public record ClusterFile(
             }
             return parse(path, new String(bytes, StandardCharsets.UTF_8));
         } catch (IOException e) {
-            throw failed("read", path, e);
+            throw ioFailure("read", path, e);
         }
     }
 
@@ -189,7 +189,7 @@ public record ClusterFile(
             disk.rename(temporary, path);
             disk.syncDirectory(directory);
         } catch (IOException e) {
-            throw failed("write", path, e);
+            throw ioFailure("write", path, e);
         }
     }
 
@@ -333,7 +333,7 @@ public record ClusterFile(
                         + " and let it join again with an empty directory");
     }
 
-    public static StorageException failed(String action, Path path, IOException cause) {
+    public static StorageException ioFailure(String action, Path path, IOException cause) {
         return new StorageException(
                 "cannot " + action + " " + path + ": " + cause
                         + ". See what the system says about the disk and the permissions, then start again",

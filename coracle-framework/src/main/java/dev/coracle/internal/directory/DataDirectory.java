@@ -98,7 +98,7 @@ public final class DataDirectory implements AutoCloseable {
             disk.createDurably(path);
             lock = lock(disk, path);
         } catch (IOException e) {
-            throw ClusterFile.failed("use", path, e);
+            throw ClusterFile.ioFailure("use", path, e);
         }
         boolean done = false;
         try {
@@ -119,7 +119,7 @@ public final class DataDirectory implements AutoCloseable {
                 List.of(awaitsVote, founder, restoring).forEach(marker -> marker.recognize(name));
             }
         } catch (IOException e) {
-            throw ClusterFile.failed("list", path, e);
+            throw ClusterFile.ioFailure("list", path, e);
         }
         if (file != null && isRestoring()) {
             // A restore was killed right after its last write, which must be durable before the marker is removed.
@@ -197,7 +197,7 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /** Replaces the cluster file durably, which also completes a restore. */
-    public synchronized void become(ClusterFile newFile) throws StorageException {
+    public synchronized void setClusterFile(ClusterFile newFile) throws StorageException {
         requireOpen();
         if (!newFile.equals(file)) {
             if (disk != null) {
@@ -221,7 +221,7 @@ public final class DataDirectory implements AutoCloseable {
             throw new IllegalStateException("an empty directory cannot be changed");
         }
         ClusterFile changed = change.of(current);
-        become(changed);
+        setClusterFile(changed);
         return changed;
     }
 
@@ -266,7 +266,7 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /**
-     * Marks the directory as being restored until {@link #become}, and deletes the remains of an unfinished restore.
+     * Marks the directory as being restored until {@link #setClusterFile}, and deletes the remains of an unfinished restore.
      *
      * @throws StartException if the directory holds other data
      */
@@ -290,7 +290,7 @@ public final class DataDirectory implements AutoCloseable {
             }
             storage.syncDirectory(path);
         } catch (IOException e) {
-            throw ClusterFile.failed("delete an unfinished restore in", path, e);
+            throw ClusterFile.ioFailure("delete an unfinished restore in", path, e);
         }
     }
 
@@ -314,7 +314,7 @@ public final class DataDirectory implements AutoCloseable {
      * @return the ids of the latest starts, ending with this one; empty if they cannot be written, so that a full or
      *     read-only disk does not prevent the start
      */
-    public List<Long> noteStart(long random) {
+    public List<Long> recordStart(long random) {
         if (disk == null) {
             return List.of();
         }
@@ -369,7 +369,7 @@ public final class DataDirectory implements AutoCloseable {
                     && disk.exists(directory)
                     && disk.list(directory).stream().anyMatch(name -> !name.endsWith(TEMPORARY_SUFFIX));
         } catch (IOException e) {
-            throw ClusterFile.failed("list", directory, e);
+            throw ClusterFile.ioFailure("list", directory, e);
         }
     }
 
@@ -388,7 +388,7 @@ public final class DataDirectory implements AutoCloseable {
                 }
                 storage.syncDirectory(path);
             } catch (IOException e) {
-                throw ClusterFile.failed("rename", from, e);
+                throw ClusterFile.ioFailure("rename", from, e);
             }
         }
         file = null;

@@ -55,7 +55,7 @@ final class MarkerFile {
                 }
                 disk.syncDirectory(directory);
             } catch (IOException e) {
-                throw ClusterFile.failed(newValue == null ? "delete" : "write", path(old), e);
+                throw ClusterFile.ioFailure(newValue == null ? "delete" : "write", path(old), e);
             }
         }
         value = newValue;

@@ -94,7 +94,7 @@ public final class CopyCheck {
                         Ids.nameOf(caller.node()) + " has started at " + last.address
                                 + " since the caller's data directory was copied");
             }
-            if (contacts.answersElsewhere(caller.node(), caller.address())) {
+            if (contacts.isReachableElsewhere(caller.node(), caller.address())) {
                 return Verdict.refused(
                         RefusalCode.RUNS_ELSEWHERE,
                         Ids.nameOf(caller.node()) + " runs already, and answers at "

@@ -143,7 +143,7 @@ public final class FounderCheck {
         return caller.receiver() == file.id()
                 || (directory.isFounder()
                         && (ClusterIds.isRestored(caller.clusterId())
-                                || settings.namedAddresses().contains(caller.address())));
+                                || settings.seedAddresses().contains(caller.address())));
     }
 
     /** Returns whether this member founded its cluster at its current address. */

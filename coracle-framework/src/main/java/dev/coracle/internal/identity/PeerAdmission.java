@@ -72,7 +72,7 @@ public final class PeerAdmission implements Admission {
      */
     private void learnAddress(Handshake handshake) {
         String address = handshake.address();
-        MemberTable.Known known = replica.membership().table().member(handshake.node());
+        MemberTable.Details known = replica.membership().table().member(handshake.node());
         boolean sameDirectory =
                 known == null || known.incarnation() == 0 || known.incarnation() == handshake.incarnation();
         if (sameDirectory && !address.isEmpty()) {
@@ -113,7 +113,7 @@ public final class PeerAdmission implements Admission {
         if (!settings.certificateRoles) {
             return Verdict.ACCEPTED;
         }
-        MemberTable.Known known = replica.membership().table().member(other);
+        MemberTable.Details known = replica.membership().table().member(other);
         return CertificateRoles.of(connection)
                 .maySpeakAs(other, known == null || known.address().isEmpty() ? address : known.address());
     }
@@ -128,7 +128,7 @@ public final class PeerAdmission implements Admission {
     }
 
     private long knownIncarnation(MemberTable table, long other) {
-        MemberTable.Known known = table.member(other);
+        MemberTable.Details known = table.member(other);
         if (known != null && known.incarnation() != 0) {
             return known.incarnation();
         }

@@ -86,7 +86,7 @@ public final class Contacts {
 
     /** A member's address according to the log, or empty if there is none. */
     private String logged(long id) {
-        MemberTable.Known known = replica.membership().table().member(id);
+        MemberTable.Details known = replica.membership().table().member(id);
         return known == null ? "" : known.address();
     }
 
@@ -160,7 +160,7 @@ public final class Contacts {
             }
             try {
                 Identity found = Identity.read(new ByteReader(bytes));
-                MemberTable.Known known = replica.membership().table().member(found.id());
+                MemberTable.Details known = replica.membership().table().member(found.id());
                 long incarnation = known == null ? 0 : known.incarnation();
                 boolean ours = found.clusterId() == clusterId
                         && Identity.refusal(found.id(), incarnation, found.incarnation()) == null;
@@ -181,7 +181,7 @@ public final class Contacts {
      * Whether a member, possibly this one, is reachable at a different address. It counts as reachable until a
      * connection to it fails.
      */
-    public boolean answersElsewhere(long id, String address) {
+    public boolean isReachableElsewhere(long id, String address) {
         String known = id == node.id() ? directory.member().address() : addressOf(id);
         return known != null && !known.isEmpty() && !known.equals(address) && !silentSinceNanos.containsKey(id);
     }
@@ -207,7 +207,7 @@ public final class Contacts {
     }
 
     /** Records that a learner awaits promotion to voter. */
-    public void awaitsVote(long id) {
+    public void markAwaitingPromotion(long id) {
         awaitingVote.add(id);
     }
 
@@ -217,7 +217,7 @@ public final class Contacts {
     }
 
     /** The learners that still await promotion and have been unreachable for a minute. */
-    public List<Long> givenUp(ConfState configuration) {
+    public List<Long> abandonedJoiners(ConfState configuration) {
         awaitingVote.removeIf(id -> !configuration.learners().contains(id));
         return awaitingVote.stream()
                 .filter(id -> silentNanos(id) >= JOINER_TIMEOUT_NANOS)

@@ -103,7 +103,7 @@ final class DirectorySetup {
         ClusterFile file = newMember(deadlineNanos);
         directory.setFounder(
                 file.dialect() == Dialect.NATIVE && file.firstMembers().size() == 1);
-        directory.become(file);
+        directory.setClusterFile(file);
         return file;
     }
 
@@ -144,7 +144,7 @@ final class DirectorySetup {
         if (settings.mode instanceof Settings.Mode.Listed || found.dialect() != Dialect.NATIVE || !alone) {
             return;
         }
-        Map<String, byte[]> replies = callAll(settings.namedAddresses(), CallKind.IDENTIFY);
+        Map<String, byte[]> replies = callAll(settings.seedAddresses(), CallKind.IDENTIFY);
         replies.values().removeIf(reply -> belongsTo(settings.ignoreCluster, reply));
         if (!replies.isEmpty() && replies.values().stream().noneMatch(reply -> belongsTo(found.clusterId(), reply))) {
             throw new StartException(
@@ -217,7 +217,7 @@ final class DirectorySetup {
             return join(join.addresses(), incarnation, deadlineNanos);
         }
         List<String> reachable =
-                List.copyOf(callAll(settings.namedAddresses(), CallKind.DIALECT).keySet());
+                List.copyOf(callAll(settings.seedAddresses(), CallKind.DIALECT).keySet());
         if (!reachable.isEmpty()) {
             LOG.info("{} already form a cluster; joining it instead of creating a new one", reachable);
             return join(reachable, incarnation, deadlineNanos);

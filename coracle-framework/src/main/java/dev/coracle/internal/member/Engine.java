@@ -219,7 +219,7 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
                         network,
                         worker,
                         timing,
-                        settings.namedAddresses()),
+                        settings.seedAddresses()),
                 departure,
                 settings.learner);
     }
@@ -292,10 +292,10 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
         network.set(bound);
         ClusterFile file = directory.change(known -> known.withAddress(advertisedAddress(known, bound)));
         bound.advertise(file.address());
-        bound.tellStarts(directory.noteStart(startNonce));
+        bound.tellStarts(directory.recordStart(startNonce));
 
         replica.begin(
-                protocol.firstMembership(file),
+                protocol.initialMembership(file),
                 new MembershipObserver(node.id(), contacts, network, protocol, recorder, listeners)::onMembership);
         new MemberStart(
                         runner,
@@ -311,7 +311,7 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
                         timing,
                         world.threads(),
                         directory)
-                .start(settings.namedAddresses(), deadlineNanos);
+                .start(settings.seedAddresses(), deadlineNanos);
     }
 
     /** Opens the port. Calls may arrive even before this returns. */

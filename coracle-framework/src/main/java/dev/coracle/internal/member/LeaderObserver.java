@@ -45,7 +45,7 @@ final class LeaderObserver implements RaftObserver {
 
     @Override
     public void onRole(RoleName role, long term) {
-        counters.tookRole(role);
+        counters.roleChanged(role);
     }
 
     @Override

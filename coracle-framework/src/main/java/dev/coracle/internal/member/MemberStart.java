@@ -93,7 +93,7 @@ final class MemberStart {
     }
 
     /** Returns when the member participates, or is only waiting for other members. */
-    void start(List<String> namedAddresses, long deadlineNanos) throws StartException, StorageException {
+    void start(List<String> seedAddresses, long deadlineNanos) throws StartException, StorageException {
         ClusterFile file = directory.member();
         LOG.info(
                 "{} of cluster \"{}\" starts at {} in {}",
@@ -108,7 +108,7 @@ final class MemberStart {
             awaitRestored();
         }
         if (directory.member().state() == ClusterFile.State.JOINING) {
-            join(namedAddresses, deadlineNanos);
+            join(seedAddresses, deadlineNanos);
         }
     }
 
@@ -150,7 +150,7 @@ final class MemberStart {
         Objects.requireNonNull(node.get()).staleRead(timing.nanoTime() + Long.MAX_VALUE / 2, new Reply<>() {
             @Override
             public void done(Long index) {
-                machine.keepFirstState();
+                machine.saveInitialState();
                 restored.complete(Done.DONE);
             }
 
@@ -224,9 +224,9 @@ final class MemberStart {
     }
 
     /** Asks the cluster to add this member, and waits until the change is applied locally. */
-    private void join(List<String> namedAddresses, long deadlineNanos) throws StartException, StorageException {
+    private void join(List<String> seedAddresses, long deadlineNanos) throws StartException, StorageException {
         // Include the configured addresses: all known members may have moved since the join began.
-        List<String> addresses = Stream.concat(members.otherAddresses().stream(), namedAddresses.stream())
+        List<String> addresses = Stream.concat(members.otherAddresses().stream(), seedAddresses.stream())
                 .distinct()
                 .toList();
         CompletableFuture<Done> accepted = protocol.join(directory.member(), addresses, deadlineNanos);

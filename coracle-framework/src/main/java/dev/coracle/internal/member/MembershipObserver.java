@@ -46,7 +46,7 @@ final class MembershipObserver {
         last = current;
 
         current.table().members().forEach((other, known) -> {
-            MemberTable.Known old = before.member(other);
+            MemberTable.Details old = before.member(other);
             if (other != id
                     && !known.address().isEmpty()
                     && (old == null || !old.address().equals(known.address()))) {

@@ -66,7 +66,7 @@ final class PeerObserver implements TransportListener {
         if (code == RefusalCode.REMOVED) {
             worker.execute(() -> {
                 if (!replica.membership().table().removed().contains(peer)) {
-                    departure.removed(Ids.nameOf(peer) + " says: " + text);
+                    departure.stopAsRemoved(Ids.nameOf(peer) + " says: " + text);
                 }
             });
         } else if (code == RefusalCode.COPY || code == RefusalCode.RUNS_ELSEWHERE) {

@@ -48,10 +48,10 @@ public record AnnounceTask(long id, String address, long incarnation) implements
             return;
         }
         local.withMembership(deadlineNanos, reply, members -> {
-            MemberTable.Known known = members.table().member(id);
+            MemberTable.Details known = members.table().member(id);
             if (known == null) {
                 reply.failed(Replies.refused(noMember(id)));
-            } else if (local.contacts().answersElsewhere(id, address)) {
+            } else if (local.contacts().isReachableElsewhere(id, address)) {
                 // Either a copy of its directory is running, or its old connection is still open and it will retry.
                 reply.failed(Replies.refused(
                         Ids.nameOf(id) + " still answers at " + local.contacts().addressOf(id)));
@@ -66,11 +66,11 @@ public record AnnounceTask(long id, String address, long incarnation) implements
         return Ids.nameOf(id) + " is no member";
     }
 
-    void updateMember(MemberTable.Known known, TaskContext local, long deadlineNanos, Reply<Done> reply) {
+    void updateMember(MemberTable.Details known, TaskContext local, long deadlineNanos, Reply<Done> reply) {
         String refusal = Identity.refusal(id, known.incarnation(), incarnation);
         if (refusal != null) {
             reply.failed(Replies.refused(refusal));
-        } else if (known.equals(new MemberTable.Known(address, incarnation))) {
+        } else if (known.equals(new MemberTable.Details(address, incarnation))) {
             reply.done(Done.DONE);
         } else {
             byte[] command = new Envelope.RecordMember(id, address, incarnation).encode();

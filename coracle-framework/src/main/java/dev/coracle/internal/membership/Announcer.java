@@ -62,11 +62,11 @@ public final class Announcer {
 
     void announce() {
         ClusterFile file = directory.member();
-        MemberTable.Known known = replica.membership().table().member(node.id());
+        MemberTable.Details known = replica.membership().table().member(node.id());
         if (known == null || node.get() == null || node.hasStopped()) {
             return;
         }
-        MemberTable.Known own = new MemberTable.Known(file.address(), file.incarnation());
+        MemberTable.Details own = new MemberTable.Details(file.address(), file.incarnation());
         if (own.equals(known) || !announcing.compareAndSet(false, true)) {
             return;
         }
@@ -94,7 +94,7 @@ public final class Announcer {
         }
     }
 
-    private void onCompleted(MemberTable.Known own, @Nullable String failure) {
+    private void onCompleted(MemberTable.Details own, @Nullable String failure) {
         announcing.set(false);
         if (failure != null && !node.hasStopped()) {
             LOG.info(

@@ -75,7 +75,7 @@ public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> c
         local.withMembership(deadlineNanos, reply, members -> {
             String refusal = refusal(members, local);
             if (isSelfPromotion() && members.configuration().learners().contains(sender)) {
-                local.contacts().awaitsVote(sender);
+                local.contacts().markAwaitingPromotion(sender);
             }
             if (refusal != null) {
                 reply.failed(Replies.refused(refusal));
@@ -117,7 +117,7 @@ public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> c
             } else {
                 try {
                     HostAndPort.require("address", addresses.get(i), 1);
-                    String refusal = local.rules().additionFault(id, addresses.get(i), members);
+                    String refusal = local.rules().additionRefusal(id, addresses.get(i), members);
                     if (refusal != null) {
                         return refusal;
                     }
@@ -156,12 +156,12 @@ public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> c
     private void apply(
             List<Long> ids, ConfState current, TaskContext local, long deadlineNanos, Reply<List<Long>> reply) {
         List<ConfChangeSingle> resolved = new ArrayList<>();
-        Map<Long, MemberTable.Known> updates = new HashMap<>();
+        Map<Long, MemberTable.Details> updates = new HashMap<>();
         for (int i = 0; i < ids.size(); i++) {
             ConfChangeType type = changes.get(i).type();
             resolved.add(new ConfChangeSingle(type, ids.get(i)));
             if (type != ConfChangeType.REMOVE_NODE) {
-                updates.put(ids.get(i), new MemberTable.Known(addresses.get(i), 0));
+                updates.put(ids.get(i), new MemberTable.Details(addresses.get(i), 0));
             }
         }
         ConfChangeTransition transition =

@@ -53,7 +53,7 @@ public final class Departure {
         new Attempt<>(route, new RemoveTask(id), deadlineNanos, new Reply<Done>() {
                     @Override
                     public void done(Done done) {
-                        worker.execute(() -> removed("its removal was acknowledged"));
+                        worker.execute(() -> stopAsRemoved("its removal was acknowledged"));
                         replyWhenStopped(deadlineNanos, reply);
                     }
 
@@ -96,7 +96,7 @@ public final class Departure {
     }
 
     /** Records the removal in the directory and stops the member. Called on the worker thread. */
-    public void removed(String text) {
+    public void stopAsRemoved(String text) {
         if (lifecycle.hasStopped()) {
             return;
         }
@@ -116,7 +116,7 @@ public final class Departure {
      * Stops the member because the others no longer know it. NB: the local log does not confirm the removal, so the
      * directory is unchanged. If the others are wrong, the member can be restarted.
      */
-    public void forgotten(String text) {
+    public void stopAsUnknown(String text) {
         StopReason.Kind kind = leaving ? StopReason.Kind.LEFT : StopReason.Kind.REMOVED;
         lifecycle.stop(new StopReason(kind, Ids.nameOf(id) + " is no member any more: " + text, null));
     }

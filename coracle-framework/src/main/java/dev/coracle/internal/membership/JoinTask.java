@@ -76,7 +76,7 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
     /** Whether the node can and must still be added. If not, this method takes care of the reply. */
     private boolean needsAdding(Membership members, TaskContext local, long deadlineNanos, Reply<Done> reply) {
         MemberTable table = members.table();
-        MemberTable.Known known = table.member(id);
+        MemberTable.Details known = table.member(id);
         if (known != null) {
             updateMember(known, local, deadlineNanos, reply);
         } else if (table.removed().contains(id)) {
@@ -91,7 +91,7 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
     }
 
     /** Handles a node that is already a member, possibly at another address. */
-    private void updateMember(MemberTable.Known known, TaskContext local, long deadlineNanos, Reply<Done> reply) {
+    private void updateMember(MemberTable.Details known, TaskContext local, long deadlineNanos, Reply<Done> reply) {
         new AnnounceTask(id, address, incarnation).updateMember(known, local, deadlineNanos, reply);
     }
 
@@ -189,14 +189,14 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
                     Ids.nameOf(joiner.replaces()) + " leads, and cannot be replaced as long as it does"));
             return;
         }
-        List<Long> givenUp = local.contacts().givenUp(members.configuration());
+        List<Long> abandonedJoiners = local.contacts().abandonedJoiners(members.configuration());
         List<ConfChangeSingle> changes = new ArrayList<>();
         members.table().members().forEach((member, known) -> {
             // Do not replace a member that has moved, even if the log still has its old address.
             boolean sameAddress = known.address().equals(address)
                     && member != local.node().id()
                     && address.equals(local.contacts().addressOf(member));
-            if (sameAddress || member == joiner.replaces() || givenUp.contains(member)) {
+            if (sameAddress || member == joiner.replaces() || abandonedJoiners.contains(member)) {
                 LOG.info(
                         "{} joins in place of {}{}",
                         Ids.nameOf(id),
@@ -212,11 +212,11 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
         });
         changes.add(new ConfChangeSingle(type, id));
         if (joiner.votes()) {
-            local.contacts().awaitsVote(id);
+            local.contacts().markAwaitingPromotion(id);
         }
         Reconfiguration.Goal goal = new Reconfiguration.Goal(
                 changes,
-                Map.of(id, new MemberTable.Known(address, incarnation)),
+                Map.of(id, new MemberTable.Details(address, incarnation)),
                 ConfChangeTransition.AUTO,
                 type == ConfChangeType.ADD_NODE ? MajorityCheck.Need.ALL : MajorityCheck.Need.MAJORITY);
         new Reconfiguration(local, goal, deadlineNanos, reply).advance(members.configuration());

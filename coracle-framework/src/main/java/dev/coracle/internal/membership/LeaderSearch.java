@@ -185,7 +185,7 @@ public final class LeaderSearch {
         announcing.set(false);
         String text = failure == null ? "" : String.valueOf(failure.getMessage());
         if (text.endsWith(AnnounceTask.noMember(node.id()))) {
-            departure.forgotten(text);
+            departure.stopAsUnknown(text);
         }
     }
 }

@@ -21,7 +21,7 @@ public interface MembershipProtocol {
      *
      * @throws StartException if the dialect does not support this member's address
      */
-    Membership firstMembership(ClusterFile file) throws StartException;
+    Membership initialMembership(ClusterFile file) throws StartException;
 
     /** Whether the other initial members must confirm that this member's id is new before it may vote. */
     boolean needsConfirmation(ClusterFile file);

@@ -23,7 +23,7 @@ public final class NativeLeaderRules implements LeaderRules {
     }
 
     @Override
-    public @Nullable String additionFault(long id, String address, Membership members) {
+    public @Nullable String additionRefusal(long id, String address, Membership members) {
         return members.table().removed().contains(id)
                 ? Ids.nameOf(id) + " was removed, and its id is not used again"
                 : null;

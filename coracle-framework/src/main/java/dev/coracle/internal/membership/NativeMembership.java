@@ -44,7 +44,7 @@ public final class NativeMembership implements MembershipProtocol {
     }
 
     @Override
-    public Membership firstMembership(ClusterFile file) {
+    public Membership initialMembership(ClusterFile file) {
         return Membership.NONE;
     }
 
@@ -67,9 +67,9 @@ public final class NativeMembership implements MembershipProtocol {
             for (Member first : file.firstMembers()) {
                 if ((first.role() == Member.Role.LEARNER) == learner) {
                     // All initial members must write the same entry, and none knows the others' incarnations.
-                    MemberTable.Known known = alone
-                            ? new MemberTable.Known(file.address(), file.incarnation())
-                            : new MemberTable.Known(first.address(), 0);
+                    MemberTable.Details known = alone
+                            ? new MemberTable.Details(file.address(), file.incarnation())
+                            : new MemberTable.Details(first.address(), 0);
                     bootstrap.add(new Bootstrap.Peer(first.id(), MemberContext.encode(known), learner));
                 }
             }
@@ -112,6 +112,6 @@ public final class NativeMembership implements MembershipProtocol {
 
     @Override
     public void removalApplied() {
-        departure.removed("the cluster removed it");
+        departure.stopAsRemoved("the cluster removed it");
     }
 }

@@ -46,7 +46,7 @@ final class Reconfiguration {
      */
     record Goal(
             List<ConfChangeSingle> changes,
-            Map<Long, MemberTable.Known> updates,
+            Map<Long, MemberTable.Details> updates,
             ConfChangeTransition transition,
             MajorityCheck.Need need) {
         /** An operator's change to existing members. */
@@ -176,9 +176,9 @@ final class Reconfiguration {
         local.withMembership(deadlineNanos, Replies.<Done>of(reply::done, this::fail), members -> {
             for (ConfChangeSingle change : goal.changes()) {
                 long id = change.nodeId();
-                MemberTable.Known added = goal.updates().get(id);
+                MemberTable.Details added = goal.updates().get(id);
                 if (role(last, id) != role(members.configuration(), id)
-                        || (added != null && local.rules().additionFault(id, added.address(), members) != null)) {
+                        || (added != null && local.rules().additionRefusal(id, added.address(), members) != null)) {
                     fail(Replies.refused("another request has changed " + Ids.nameOf(id) + " meanwhile"));
                     return;
                 }
@@ -219,7 +219,7 @@ final class Reconfiguration {
             ConfState expected,
             Reply<ConfState> applied) {
         LogFormat format = local.replica().format();
-        List<MemberTable.Known> context =
+        List<MemberTable.Details> context =
                 changes.stream().map(change -> known(change.nodeId())).toList();
         local.node()
                 .changeConfiguration(
@@ -231,10 +231,10 @@ final class Reconfiguration {
     }
 
     /** raftify's nodes take a member's address from every change that names it, so a demotion repeats it. */
-    private MemberTable.Known known(long id) {
-        Map<Long, MemberTable.Known> members =
+    private MemberTable.Details known(long id) {
+        Map<Long, MemberTable.Details> members =
                 local.replica().membership().table().members();
-        return goal.updates().getOrDefault(id, members.getOrDefault(id, MemberTable.Known.NOTHING));
+        return goal.updates().getOrDefault(id, members.getOrDefault(id, MemberTable.Details.NOTHING));
     }
 
     private void fail(Failure failure) {

@@ -144,20 +144,20 @@ public final class RaftifyFormat implements LogFormat {
 
     /** The member table for a configuration, with missing addresses filled in from the learned ones. */
     MemberTable table(ConfState configuration, MemberTable before) {
-        SortedMap<Long, MemberTable.Known> updates = Ids.byId();
+        SortedMap<Long, MemberTable.Details> updates = Ids.byId();
         addresses.forEach((id, address) -> {
-            MemberTable.Known known = before.member(id);
+            MemberTable.Details known = before.member(id);
             if (known == null || known.address().isEmpty()) {
-                updates.put(id, new MemberTable.Known(address, 0));
+                updates.put(id, new MemberTable.Details(address, 0));
             }
         });
         return before.withConfiguration(configuration, updates);
     }
 
     @Override
-    public Bytes changeContext(List<MemberTable.Known> known) {
+    public Bytes changeContext(List<MemberTable.Details> known) {
         List<InetSocketAddress> perChange = new ArrayList<>();
-        for (MemberTable.Known member : known) {
+        for (MemberTable.Details member : known) {
             // raftify crashes unless every change has an address, even a removal, which does not use it.
             perChange.add(member.address().isEmpty() ? NO_ADDRESS : SocketAddresses.parse(member.address()));
         }
@@ -165,8 +165,8 @@ public final class RaftifyFormat implements LogFormat {
     }
 
     @Override
-    public SortedMap<Long, MemberTable.Known> news(ConfChangeV2 change) {
-        SortedMap<Long, MemberTable.Known> updates = Ids.byId();
+    public SortedMap<Long, MemberTable.Details> memberUpdates(ConfChangeV2 change) {
+        SortedMap<Long, MemberTable.Details> updates = Ids.byId();
         List<InetSocketAddress> found = List.of();
         if (!change.context().isEmpty()) {
             try {
@@ -180,13 +180,13 @@ public final class RaftifyFormat implements LogFormat {
             if (!found.get(i).equals(NO_ADDRESS)) {
                 updates.put(
                         change.changes().get(i).nodeId(),
-                        new MemberTable.Known(SocketAddresses.format(found.get(i)), 0));
+                        new MemberTable.Details(SocketAddresses.format(found.get(i)), 0));
             }
         }
         for (var single : change.changes()) {
             String learned = addresses.get(single.nodeId());
             if (learned != null) {
-                updates.putIfAbsent(single.nodeId(), new MemberTable.Known(learned, 0));
+                updates.putIfAbsent(single.nodeId(), new MemberTable.Details(learned, 0));
             }
         }
         return updates;

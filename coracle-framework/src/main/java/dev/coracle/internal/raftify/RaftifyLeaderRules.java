@@ -28,7 +28,7 @@ public final class RaftifyLeaderRules implements LeaderRules {
     @Override
     public void ticketId(TaskContext local, String address, long incarnation, long deadlineNanos, Reply<Long> reply) {
         local.withMembership(deadlineNanos, reply, members -> {
-            for (Map.Entry<Long, MemberTable.Known> member :
+            for (Map.Entry<Long, MemberTable.Details> member :
                     members.table().members().entrySet()) {
                 if (member.getValue().address().equals(address)) {
                     reply.done(member.getKey());
@@ -47,9 +47,9 @@ public final class RaftifyLeaderRules implements LeaderRules {
 
     /** Accepts the id of a removed node, because raftify reuses ids. */
     @Override
-    public @Nullable String additionFault(long id, String address, Membership members) {
+    public @Nullable String additionRefusal(long id, String address, Membership members) {
         String normalized = SocketAddresses.format(SocketAddresses.parse(address));
-        MemberTable.Known known = members.table().member(id);
+        MemberTable.Details known = members.table().member(id);
         // Two nodes may have been given the same id, by one raftify leader or by two.
         return known == null || known.address().isEmpty() || known.address().equals(normalized)
                 ? null

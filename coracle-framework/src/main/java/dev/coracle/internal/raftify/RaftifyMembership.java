@@ -75,7 +75,7 @@ public final class RaftifyMembership implements MembershipProtocol {
     }
 
     @Override
-    public Membership firstMembership(ClusterFile file) throws StartException {
+    public Membership initialMembership(ClusterFile file) throws StartException {
         try {
             SocketAddresses.parse(file.address());
         } catch (IllegalArgumentException e) {
@@ -158,7 +158,7 @@ public final class RaftifyMembership implements MembershipProtocol {
     @Override
     public void removalApplied() {
         if (node.leader() == RawNode.NONE || node.hasStopped()) {
-            departure.removed("the cluster removed it");
+            departure.stopAsRemoved("the cluster removed it");
             return;
         }
         worker.schedule(

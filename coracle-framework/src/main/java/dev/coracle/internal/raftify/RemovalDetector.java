@@ -96,10 +96,11 @@ public final class RemovalDetector {
                     long omitting =
                             responses.stream().filter(CompletableFuture::join).count();
                     if (required > 0 && omitting >= required && node.leader() == RawNode.NONE) {
-                        departure.forgotten("it has had no leader for a while, and " + omitting + " of the " + others
-                                + " other voters do not know it. If it is still a member, and they are raftify nodes"
-                                + " that were restarted without it in their peer list, add it with SetPeers"
-                                + " and restart it");
+                        departure.stopAsUnknown(
+                                "it has had no leader for a while, and " + omitting + " of the " + others
+                                        + " other voters do not know it. If it is still a member, and they are raftify nodes"
+                                        + " that were restarted without it in their peer list, add it with SetPeers"
+                                        + " and restart it");
                     }
                 });
     }

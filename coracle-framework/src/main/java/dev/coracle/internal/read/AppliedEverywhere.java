@@ -65,7 +65,7 @@ final class AppliedEverywhere {
             long leftNanos = Math.max(1, deadlineNanos - timing.nanoTime());
             byte[] request = new ByteWriter()
                     .int64(index)
-                    .int64(Attempt.lessMargin(leftNanos))
+                    .int64(Attempt.forwardedTimeout(leftNanos))
                     .toByteArray();
             try {
                 var unused = caller.call(other.address(), CallKind.AWAIT_APPLIED, request, Duration.ofNanos(leftNanos))

@@ -95,7 +95,8 @@ public final class Reads<S> {
     public CompletableFuture<@Nullable Void> awaitAppliedEverywhere(long index) {
         long deadlineNanos = requests.deadline(requests.timeout());
         Promise<@Nullable Void> promise = requests.newPromise();
-        PendingRequests.Request<@Nullable Void> pending = requests.newRequest(promise, PendingRequests.REQUEST_BYTES);
+        PendingRequests.Request<@Nullable Void> pending =
+                requests.newRequest(promise, PendingRequests.REQUEST_OVERHEAD_BYTES);
         if (pending.tryAdmit()) {
             new AppliedEverywhere(node, view, caller, timing, index, deadlineNanos, new Reply<>() {
                         @Override

@@ -76,7 +76,7 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
     }
 
     /** The timeout to give to the receiver of a request whose sender waits for {@code leftNanos}. */
-    public static long lessMargin(long leftNanos) {
+    public static long forwardedTimeout(long leftNanos) {
         return Math.max(1, leftNanos - leftNanos / MARGIN_DIVISOR);
     }
 
@@ -96,7 +96,7 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
     }
 
     /** Handles the encoded reply of a remote member. */
-    public void answered(byte[] bytes, long leader) {
+    public void onReply(byte[] bytes, long leader) {
         TaskCodec.Response<T> response;
         route.overruns().enter(this);
         try {

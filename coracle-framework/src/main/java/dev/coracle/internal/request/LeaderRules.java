@@ -17,7 +17,7 @@ public interface LeaderRules {
 
     /** The reason why a node cannot be added with this id and address, or null if it can. */
     @Nullable
-    String additionFault(long id, String address, Membership members);
+    String additionRefusal(long id, String address, Membership members);
 
     /** Whether promoting a joiner waits until all voters keep up, and removing half the voters at once is refused. */
     boolean waitsForSilentVoters();

@@ -90,7 +90,7 @@ public final class MemberRoute extends Route {
             return CompletableFuture.completedFuture(TaskCodec.failure(
                     new Failure(Failure.Kind.NO_LEADER, leader, Ids.nameOf(node.id()) + " knows no leader")));
         }
-        byte[] request = TaskCodec.request(task, false, Attempt.lessMargin(leftNanos));
+        byte[] request = TaskCodec.request(task, false, Attempt.forwardedTimeout(leftNanos));
         return Calls.send(local.caller(), 0, address, task.kind(), request, Duration.ofNanos(leftNanos))
                 .exceptionally(error -> TaskCodec.failure(Calls.leaderFailure(error, leader)));
     }
@@ -107,7 +107,7 @@ public final class MemberRoute extends Route {
         if (foreign.forward(attempt, leader, address)) {
             return;
         }
-        byte[] request = TaskCodec.request(task, false, Attempt.lessMargin(leftNanos));
+        byte[] request = TaskCodec.request(task, false, Attempt.forwardedTimeout(leftNanos));
         try {
             var unused = local.caller()
                     .call(address, task.kind(), request, Duration.ofNanos(leftNanos))
@@ -117,7 +117,7 @@ public final class MemberRoute extends Route {
                         } else if (error != null) {
                             attempt.failed(Calls.leaderFailure(error, leader));
                         } else {
-                            attempt.answered(reply, leader);
+                            attempt.onReply(reply, leader);
                         }
                     });
         } catch (IllegalArgumentException e) {

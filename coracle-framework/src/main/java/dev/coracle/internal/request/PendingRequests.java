@@ -17,10 +17,10 @@ import org.jspecify.annotations.Nullable;
 /** Tracks the application's pending requests: limits their size and duration, and completes them. Thread-safe. */
 public final class PendingRequests {
     /** The overhead charged per request in addition to its command. Matches the node's accounting. */
-    public static final int REQUEST_BYTES = 128;
+    public static final int REQUEST_OVERHEAD_BYTES = 128;
 
     /** Timeouts are capped at this value, so that deadline arithmetic cannot overflow. */
-    public static final Duration LONGEST = Duration.ofDays(365);
+    public static final Duration MAX_TIMEOUT = Duration.ofDays(365);
 
     private final RequestOrigin origin;
     private final long maxPendingBytes;
@@ -95,7 +95,7 @@ public final class PendingRequests {
         if (timeout.isNegative() || timeout.isZero()) {
             throw new IllegalArgumentException("timeout: " + timeout + " must be greater than 0");
         }
-        return (timeout.compareTo(LONGEST) > 0 ? LONGEST : timeout).toNanos();
+        return (timeout.compareTo(MAX_TIMEOUT) > 0 ? MAX_TIMEOUT : timeout).toNanos();
     }
 
     public <T extends @Nullable Object> Request<T> newRequest(Promise<T> promise, int bytes) {
@@ -103,11 +103,11 @@ public final class PendingRequests {
     }
 
     public <T extends @Nullable Object> Request<T> newRead(Promise<T> promise) {
-        return new Request<>(promise, REQUEST_BYTES, kind -> origin.readFailed());
+        return new Request<>(promise, REQUEST_OVERHEAD_BYTES, kind -> origin.readFailed());
     }
 
     public <T extends @Nullable Object> Request<T> newCommand(Promise<T> promise, int commandBytes) {
-        return new Request<>(promise, REQUEST_BYTES + commandBytes, origin::commandFailed);
+        return new Request<>(promise, REQUEST_OVERHEAD_BYTES + commandBytes, origin::commandFailed);
     }
 
     public RaftException exception(Failure failure) {

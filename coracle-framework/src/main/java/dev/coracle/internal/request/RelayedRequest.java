@@ -118,7 +118,7 @@ public final class RelayedRequest<T extends @Nullable Object> {
 
     private void send(String address) {
         long timeoutNanos = Math.max(1, timeoutNanos());
-        byte[] request = TaskCodec.request(task, true, Attempt.lessMargin(timeoutNanos));
+        byte[] request = TaskCodec.request(task, true, Attempt.forwardedTimeout(timeoutNanos));
         try {
             var unused = caller.call(address, task.kind(), request, Duration.ofNanos(timeoutNanos))
                     .whenComplete((reply, error) -> worker.execute(() -> onReply(reply, error, address)));

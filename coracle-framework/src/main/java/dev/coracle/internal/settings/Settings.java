@@ -205,7 +205,7 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
     }
 
     /** The configured addresses at which other members may listen. */
-    public List<String> namedAddresses() {
+    public List<String> seedAddresses() {
         if (mode instanceof Mode.Join join) {
             return join.addresses();
         }

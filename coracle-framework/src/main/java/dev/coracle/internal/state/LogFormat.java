@@ -46,10 +46,10 @@ public interface LogFormat {
     void applied(byte @Nullable [] context, @Nullable Object result);
 
     /** Encodes the context of a configuration change: the details of each member it names, in the same order. */
-    Bytes changeContext(List<MemberTable.Known> known);
+    Bytes changeContext(List<MemberTable.Details> known);
 
     /** Decodes the member details in a configuration change, by id. */
-    SortedMap<Long, MemberTable.Known> news(ConfChangeV2 change) throws MalformedException;
+    SortedMap<Long, MemberTable.Details> memberUpdates(ConfChangeV2 change) throws MalformedException;
 
     /** Writes the header that precedes the application's state in a snapshot. */
     void writeHead(SnapshotHead head, OutputStream out) throws IOException;

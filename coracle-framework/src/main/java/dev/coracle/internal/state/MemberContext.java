@@ -15,21 +15,21 @@ public final class MemberContext {
 
     private MemberContext() {}
 
-    public static Bytes encode(MemberTable.Known... known) {
+    public static Bytes encode(MemberTable.Details... known) {
         return encode(List.of(known));
     }
 
-    static Bytes encode(List<MemberTable.Known> known) {
+    static Bytes encode(List<MemberTable.Details> known) {
         ByteWriter out = new ByteWriter().int8(VERSION).int32(known.size());
-        for (MemberTable.Known member : known) {
+        for (MemberTable.Details member : known) {
             out.text(member.address()).int64(member.incarnation());
         }
         return Bytes.of(out.toByteArray());
     }
 
     /** Decodes the member details by id; empty if the change has no context. */
-    public static SortedMap<Long, MemberTable.Known> decode(ConfChangeV2 change) throws MalformedException {
-        SortedMap<Long, MemberTable.Known> members = Ids.byId();
+    public static SortedMap<Long, MemberTable.Details> decode(ConfChangeV2 change) throws MalformedException {
+        SortedMap<Long, MemberTable.Details> members = Ids.byId();
         if (change.context().isEmpty()) {
             return members;
         }
@@ -42,7 +42,7 @@ public final class MemberContext {
         for (int i = 0; i < count; i++) {
             members.put(
                     change.changes().get(i).nodeId(),
-                    new MemberTable.Known(in.text("address"), in.int64("incarnation")));
+                    new MemberTable.Details(in.text("address"), in.int64("incarnation")));
         }
         in.end("context");
         return members;

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param removed the ids of former members
  * @param nextId the next free id, above every id that was ever used or reserved
  */
-public record MemberTable(SortedMap<Long, Known> members, SortedSet<Long> removed, long nextId) {
+public record MemberTable(SortedMap<Long, Details> members, SortedSet<Long> removed, long nextId) {
     /** The table before the first entry. */
     public static final MemberTable EMPTY = new MemberTable(Ids.byId(), ids(), 1);
 
@@ -33,12 +33,12 @@ public record MemberTable(SortedMap<Long, Known> members, SortedSet<Long> remove
      * @param address its address; empty if unknown
      * @param incarnation the identity of its data directory; 0 if not known yet
      */
-    public record Known(String address, long incarnation) {
-        public static final Known NOTHING = new Known("", 0);
+    public record Details(String address, long incarnation) {
+        public static final Details NOTHING = new Details("", 0);
 
         /** Merges in an update. An empty address is ignored, and a known incarnation is never replaced. */
-        Known updated(String newAddress, long newIncarnation) {
-            return new Known(
+        Details updated(String newAddress, long newIncarnation) {
+            return new Details(
                     newAddress.isEmpty() ? address : newAddress, incarnation == 0 ? newIncarnation : incarnation);
         }
     }
@@ -53,7 +53,7 @@ public record MemberTable(SortedMap<Long, Known> members, SortedSet<Long> remove
     }
 
     /** A member's details; null for a non-member. */
-    public @Nullable Known member(long id) {
+    public @Nullable Details member(long id) {
         return members.get(id);
     }
 
@@ -63,12 +63,12 @@ public record MemberTable(SortedMap<Long, Known> members, SortedSet<Long> remove
     }
 
     /** The table with a member's details updated; unchanged for a non-member. */
-    MemberTable withKnown(long id, String address, long incarnation) {
-        Known known = members.get(id);
+    MemberTable withDetails(long id, String address, long incarnation) {
+        Details known = members.get(id);
         if (known == null) {
             return this;
         }
-        SortedMap<Long, Known> changed = Ids.byId();
+        SortedMap<Long, Details> changed = Ids.byId();
         changed.putAll(members);
         changed.put(id, known.updated(address, incarnation));
         return new MemberTable(changed, removed, nextId);
@@ -79,8 +79,8 @@ public record MemberTable(SortedMap<Long, Known> members, SortedSet<Long> remove
      *
      * @param updates the member details carried by the change, by id
      */
-    public MemberTable withConfiguration(ConfState configuration, SortedMap<Long, Known> updates) {
-        SortedMap<Long, Known> current = Ids.byId();
+    public MemberTable withConfiguration(ConfState configuration, SortedMap<Long, Details> updates) {
+        SortedMap<Long, Details> current = Ids.byId();
         SortedSet<Long> gone = ids();
         gone.addAll(removed);
         gone.addAll(members.keySet());
@@ -91,8 +91,8 @@ public record MemberTable(SortedMap<Long, Known> members, SortedSet<Long> remove
         all.addAll(configuration.learners());
         all.addAll(configuration.learnersNext());
         for (long id : all) {
-            Known known = members.getOrDefault(id, Known.NOTHING);
-            Known update = updates.getOrDefault(id, Known.NOTHING);
+            Details known = members.getOrDefault(id, Details.NOTHING);
+            Details update = updates.getOrDefault(id, Details.NOTHING);
             current.put(id, known.updated(update.address(), update.incarnation()));
             gone.remove(id);
             next = Long.compareUnsigned(id, next) >= 0 ? id + 1 : next;
@@ -118,9 +118,9 @@ public record MemberTable(SortedMap<Long, Known> members, SortedSet<Long> remove
         int version = in.int8("version");
         ByteReader.require(version == VERSION, "version", version + " is not known here, update this node");
         long nextId = in.int64("nextId");
-        SortedMap<Long, Known> members = Ids.byId();
+        SortedMap<Long, Details> members = Ids.byId();
         for (int i = in.count("members", 20); i > 0; i--) {
-            members.put(in.int64("id"), new Known(in.text("address"), in.int64("incarnation")));
+            members.put(in.int64("id"), new Details(in.text("address"), in.int64("incarnation")));
         }
         SortedSet<Long> removed = ids();
         for (int i = in.count("removed", 8); i > 0; i--) {

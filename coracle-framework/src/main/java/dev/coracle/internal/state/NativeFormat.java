@@ -69,12 +69,12 @@ public final class NativeFormat implements LogFormat {
     public void applied(byte @Nullable [] context, @Nullable Object result) {}
 
     @Override
-    public Bytes changeContext(List<MemberTable.Known> known) {
+    public Bytes changeContext(List<MemberTable.Details> known) {
         return MemberContext.encode(known);
     }
 
     @Override
-    public SortedMap<Long, MemberTable.Known> news(ConfChangeV2 change) throws MalformedException {
+    public SortedMap<Long, MemberTable.Details> memberUpdates(ConfChangeV2 change) throws MalformedException {
         return MemberContext.decode(change);
     }
 

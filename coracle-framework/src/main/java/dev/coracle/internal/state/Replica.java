@@ -159,7 +159,7 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
         if (envelope instanceof Envelope.RecordMember update) {
             changed(
                     index,
-                    table.withKnown(update.id(), update.address(), update.incarnation()),
+                    table.withDetails(update.id(), update.address(), update.incarnation()),
                     membership.configuration());
             return null;
         }
@@ -232,9 +232,9 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
     @Override
     public void configurationChanged(long index, ConfChangeV2 change, ConfState configuration) {
         hash.addConfiguration(index, format.changes().encode(change));
-        SortedMap<Long, MemberTable.Known> updates;
+        SortedMap<Long, MemberTable.Details> updates;
         try {
-            updates = format.news(change);
+            updates = format.memberUpdates(change);
         } catch (MalformedException e) {
             throw Check.fail("the configuration change of entry %d cannot be read: %s", index, e.getMessage());
         }

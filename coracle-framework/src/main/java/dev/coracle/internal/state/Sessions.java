@@ -28,7 +28,7 @@ public final class Sessions {
     public static final int WINDOW = 256;
 
     /** Larger results are not cached. */
-    public static final int MAX_ANSWER_BYTES = 64 << 10;
+    public static final int MAX_RESULT_BYTES = 64 << 10;
 
     /** The limit on all cached results, each counted with {@link #OVERHEAD_BYTES}. A single session always fits. */
     public static final long MAX_BYTES = 32 << 20;
@@ -59,7 +59,7 @@ public final class Sessions {
         record Applied(@Nullable Object result) implements Outcome {}
 
         /** The command is a duplicate, and this is its cached, encoded result. */
-        record Remembered(byte[] result) implements Outcome {}
+        record Cached(byte[] result) implements Outcome {}
 
         /** The command was not applied by this entry. */
         record Refused(Failure.Kind kind, String text) implements Outcome {}
@@ -159,7 +159,7 @@ public final class Sessions {
      * Otherwise such results do not affect which commands are applied.
      */
     boolean isExpiryUncertain() {
-        return sessions.size() > 1 && bytes + unknownSizes * MAX_ANSWER_BYTES > MAX_BYTES;
+        return sessions.size() > 1 && bytes + unknownSizes * MAX_RESULT_BYTES > MAX_BYTES;
     }
 
     /** Opens a session with the entry at {@code index}. */
@@ -242,9 +242,9 @@ public final class Sessions {
                     "the command was applied, once, at " + answer.index + "; its result "
                             + (answer.size < 0
                                     ? "could not be encoded"
-                                    : "of " + answer.size + " bytes is not kept; the limit is " + MAX_ANSWER_BYTES));
+                                    : "of " + answer.size + " bytes is not kept; the limit is " + MAX_RESULT_BYTES));
         }
-        return new Outcome.Remembered(answer.result);
+        return new Outcome.Cached(answer.result);
     }
 
     private void discardBelow(Session session, long lowest) {
@@ -268,7 +268,7 @@ public final class Sessions {
      * @param result the encoded result; null if it could not be encoded
      */
     void applied(Envelope.InSession command, long index, byte @Nullable [] result) {
-        boolean kept = result != null && result.length <= MAX_ANSWER_BYTES;
+        boolean kept = result != null && result.length <= MAX_RESULT_BYTES;
         cache(command, index, result == null ? NO_BYTES : result.length, kept ? result : null);
     }
 

@@ -24,7 +24,7 @@ public final class ActivityCounters {
     private final AtomicLong failedReads = new AtomicLong();
 
     /** Records a role change. A pre-vote and the vote that follows it count as one election. */
-    public void tookRole(RoleName newRole) {
+    public void roleChanged(RoleName newRole) {
         if (newRole == RoleName.PRE_CANDIDATE || (newRole == RoleName.CANDIDATE && role != RoleName.PRE_CANDIDATE)) {
             elections++;
         }

@@ -18,13 +18,13 @@ import java.util.concurrent.CompletableFuture;
 /** Sends the {@link CallKind#STATUS} call, and encodes and decodes its reply, a {@link MemberReport}. */
 public final class StatusCall {
     /** The default timeout of the call. */
-    public static final Duration PATIENCE = Duration.ofSeconds(5);
+    public static final Duration TIMEOUT = Duration.ofSeconds(5);
 
     private StatusCall() {}
 
     /** Requests a member's report. A failed call yields a report that states the error. */
     static CompletableFuture<MemberReport> ask(Caller caller, Member member) {
-        return ask(caller, 0, member, PATIENCE);
+        return ask(caller, 0, member, TIMEOUT);
     }
 
     /** The variant for clients, whose {@link Caller} does not add the cluster id itself. */

@@ -214,7 +214,7 @@ class ApplicationCodeTest {
 
     @Test
     void aResultCodecThatFailsOnOneMemberChangesItsHashOnlyWhereSessionsCouldExpire() {
-        byte[] large = new byte[Sessions.MAX_ANSWER_BYTES];
+        byte[] large = new byte[Sessions.MAX_RESULT_BYTES];
         List<Replica<String, String>> replicas = new ArrayList<>();
         for (String failing : List.of("none", "1", "1")) {
             Codec<String> results = Codec.of(

@@ -63,7 +63,7 @@ class AttemptTest {
 
         @Override
         public <T> void send(Attempt<T> attempt, long leftNanos) {
-            attempt.answered(answers.size() > 1 ? answers.remove() : answers.element(), 1);
+            attempt.onReply(answers.size() > 1 ? answers.remove() : answers.element(), 1);
         }
 
         @Override

@@ -26,9 +26,9 @@ class EncodingsTest {
     private static final long HIGH = 0x8000_0000_0000_0001L;
 
     private static MemberTable table() {
-        SortedMap<Long, MemberTable.Known> news = Ids.byId();
-        news.put(1L, new MemberTable.Known("127.0.0.1:60061", 7));
-        news.put(HIGH, new MemberTable.Known("[::1]:60062", 0));
+        SortedMap<Long, MemberTable.Details> news = Ids.byId();
+        news.put(1L, new MemberTable.Details("127.0.0.1:60061", 7));
+        news.put(HIGH, new MemberTable.Details("[::1]:60062", 0));
         ConfState all = new ConfState(List.of(1L, 2L), List.of(HIGH), List.of(), List.of(), false);
         ConfState fewer = new ConfState(List.of(1L), List.of(HIGH), List.of(), List.of(), false);
         return MemberTable.EMPTY.withConfiguration(all, news).withConfiguration(fewer, Ids.byId());
@@ -45,10 +45,11 @@ class EncodingsTest {
 
     @Test
     void anIncarnationThatIsKnownStays() {
-        MemberTable table =
-                table().withKnown(1, "127.0.0.1:1", 8).withKnown(HIGH, "", 9).withKnown(5, "x:1", 5);
-        assertThat(table.member(1)).isEqualTo(new MemberTable.Known("127.0.0.1:1", 7));
-        assertThat(table.member(HIGH)).isEqualTo(new MemberTable.Known("[::1]:60062", 9));
+        MemberTable table = table().withDetails(1, "127.0.0.1:1", 8)
+                .withDetails(HIGH, "", 9)
+                .withDetails(5, "x:1", 5);
+        assertThat(table.member(1)).isEqualTo(new MemberTable.Details("127.0.0.1:1", 7));
+        assertThat(table.member(HIGH)).isEqualTo(new MemberTable.Details("[::1]:60062", 9));
         assertThat(table.member(5)).isNull();
     }
 
@@ -165,7 +166,7 @@ class EncodingsTest {
 
     @Test
     void contextsNameOneMemberAChange() throws Exception {
-        MemberTable.Known known = new MemberTable.Known("localhost:1", 5);
+        MemberTable.Details known = new MemberTable.Details("localhost:1", 5);
         List<ConfChangeSingle> one = List.of(new ConfChangeSingle(ConfChangeType.ADD_NODE, 4));
         Bytes context = MemberContext.encode(known);
         assertThat(MemberContext.decode(new ConfChangeV2(ConfChangeTransition.AUTO, one, context)))

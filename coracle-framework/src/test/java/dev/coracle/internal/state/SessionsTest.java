@@ -41,7 +41,7 @@ class SessionsTest {
         for (int i = 0; i < 3; i++) {
             assertThat(sessions.find(command(session, 1, 1, 1)))
                     .isInstanceOfSatisfying(
-                            Sessions.Outcome.Remembered.class,
+                            Sessions.Outcome.Cached.class,
                             known -> assertThat(known.result()).isEqualTo(RESULT));
         }
         assertThat(sessions.find(command(session, 2, 1, 1))).isNull();
@@ -53,7 +53,7 @@ class SessionsTest {
         apply(command(session, 3, 1, 3), 6, RESULT);
         apply(command(session, 1, 1, 1), 7, RESULT);
         apply(command(session, 2, 1, 2), 8, RESULT);
-        assertThat(sessions.find(command(session, 3, 1, 3))).isInstanceOf(Sessions.Outcome.Remembered.class);
+        assertThat(sessions.find(command(session, 3, 1, 3))).isInstanceOf(Sessions.Outcome.Cached.class);
     }
 
     @Test
@@ -120,7 +120,7 @@ class SessionsTest {
 
     @Test
     void resultsBeyondTheLimitCostTheOldestSessions() {
-        byte[] longest = new byte[Sessions.MAX_ANSWER_BYTES];
+        byte[] longest = new byte[Sessions.MAX_RESULT_BYTES];
         long index = 0;
         SessionId last = new SessionId(0, 0);
         int opened = 0;
@@ -133,12 +133,12 @@ class SessionsTest {
             assertThat(sessions.bytes()).isLessThanOrEqualTo(Sessions.MAX_BYTES);
         }
         assertThat(opened).isEqualTo(11);
-        assertThat(sessions.find(command(last, 1, 1, 1))).isInstanceOf(Sessions.Outcome.Remembered.class);
+        assertThat(sessions.find(command(last, 1, 1, 1))).isInstanceOf(Sessions.Outcome.Cached.class);
     }
 
     @Test
     void oneSessionAloneIsWithinTheLimit() {
-        assertThat((long) Sessions.WINDOW * (Sessions.MAX_ANSWER_BYTES + Sessions.OVERHEAD_BYTES)
+        assertThat((long) Sessions.WINDOW * (Sessions.MAX_RESULT_BYTES + Sessions.OVERHEAD_BYTES)
                         + Sessions.OVERHEAD_BYTES)
                 .isLessThan(Sessions.MAX_BYTES);
     }
@@ -146,7 +146,7 @@ class SessionsTest {
     @Test
     void aResultThatIsTooLongIsNotKeptButNeitherIsItsCommandAppliedTwice() {
         SessionId session = sessions.open(5, 77);
-        apply(command(session, 1, 1, 1), 6, new byte[Sessions.MAX_ANSWER_BYTES + 1]);
+        apply(command(session, 1, 1, 1), 6, new byte[Sessions.MAX_RESULT_BYTES + 1]);
         Sessions.Outcome.Refused refused = refusal(command(session, 1, 1, 1));
         assertThat(refused.kind()).isEqualTo(Failure.Kind.RESULT_GONE);
         assertThat(refused.text()).contains("applied, once, at 6").contains("of 65537 bytes");

@@ -365,7 +365,7 @@ final class HarnessBugs {
                     "a clone is let in beside its original",
                     COPIED,
                     "internal/identity/CopyCheck.java",
-                    "if (contacts.answersElsewhere(caller.node(), caller.address())) {",
+                    "if (contacts.isReachableElsewhere(caller.node(), caller.address())) {",
                     "if (starts.isEmpty()) {"),
             new Mutant(
                     "a survivor begins a new cluster with changes that are not committed",
