@@ -83,7 +83,7 @@ public final class ClientRoute extends Route {
     public void close() {
         closed = true;
         targets.forEach(ClientTarget::close);
-        stopParked();
+        parked().forEach(attempt -> attempt.stop(notRunning()));
         overruns().check();
         worker.close();
         caller.close();

@@ -37,14 +37,14 @@ public final class ProposeTask<R extends @Nullable Object> extends CommandTask<R
     @Override
     @SuppressWarnings("unchecked") // The state machine returns an R for every command.
     public void perform(TaskContext local, long deadlineNanos, Reply<R> reply) {
-        if (refusesEmpty(reply)) {
+        if (refusesEmpty(data, reply)) {
             return;
         }
         local.propose(data, deadlineNanos, (Reply<@Nullable Object>) (Reply<?>) reply);
     }
 
     /** Refuses empty data, which would never reach the state machine. Occurs only in a dialect without envelopes. */
-    public boolean refusesEmpty(Reply<?> reply) {
+    public static boolean refusesEmpty(byte[] data, Reply<?> reply) {
         if (data.length == 0) {
             reply.failed(Replies.refused("command: 0 bytes, must have at least 1 in a cluster of raft-rs's dialect"));
         }

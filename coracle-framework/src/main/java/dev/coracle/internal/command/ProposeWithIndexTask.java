@@ -35,6 +35,9 @@ public record ProposeWithIndexTask<R extends @Nullable Object>(byte[] data, Code
     @Override
     @SuppressWarnings({"unchecked", "NullAway"}) // The state machine returns an R for every command.
     public void perform(TaskContext local, long deadlineNanos, Reply<Applied<R>> reply) {
+        if (ProposeTask.refusesEmpty(data, reply)) {
+            return;
+        }
         local.propose(data, deadlineNanos, new Reply<@Nullable Object>() {
             @Override
             public void done(@Nullable Object result) {

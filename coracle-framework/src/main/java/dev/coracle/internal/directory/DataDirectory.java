@@ -62,8 +62,8 @@ public final class DataDirectory implements AutoCloseable {
     /** The start history; null if it cannot be written or the directory is closed. Guarded by {@link #startsLock}. */
     private @Nullable StartHistory starts;
 
-    /** Guarded by this. */
-    private boolean closed;
+    /** Written under this object's lock, before {@link #close} takes {@link #startsLock}. */
+    private volatile boolean closed;
 
     private DataDirectory(
             @Nullable Disk disk, Path path, String logName, @Nullable DiskFile lock, @Nullable ClusterFile file) {
@@ -319,6 +319,9 @@ public final class DataDirectory implements AutoCloseable {
             return List.of();
         }
         synchronized (startsLock) {
+            if (closed) {
+                return List.of();
+            }
             try {
                 StartHistory before = StartHistory.read(disk, path);
                 StartHistory history = before.with(before.nextId(random));

@@ -3,6 +3,7 @@ package dev.coracle.internal.member;
 import dev.coracle.Caller;
 import dev.coracle.Member;
 import dev.coracle.StartException;
+import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.base.Ids;
@@ -51,12 +52,19 @@ final class DirectorySetup {
     private final World world;
     private final World.Worker worker;
     private final DataDirectory directory;
+    private final CompletableFuture<StopReason> stopped;
 
-    DirectorySetup(Settings<?, ?, ?> settings, World world, World.Worker worker, DataDirectory directory) {
+    DirectorySetup(
+            Settings<?, ?, ?> settings,
+            World world,
+            World.Worker worker,
+            DataDirectory directory,
+            CompletableFuture<StopReason> stopped) {
         this.settings = settings;
         this.world = world;
         this.worker = worker;
         this.directory = directory;
+        this.stopped = stopped;
     }
 
     private String name(String setting) {
@@ -248,7 +256,7 @@ final class DirectorySetup {
         if (detected == Dialect.RAFT_RS) {
             try (Caller caller = world.networks().caller(settings.channelCredentials)) {
                 RaftifyTicket ticket =
-                        RaftifyTicket.request(world, worker, caller, addresses, ownAddress(), deadlineNanos);
+                        RaftifyTicket.request(world, worker, stopped, caller, addresses, ownAddress(), deadlineNanos);
                 List<Member> members = ticket.members();
                 return file(detected, clusterIdOf(List.of()), ticket.id(), incarnation, members, addresses(members));
             }
@@ -358,7 +366,7 @@ final class DirectorySetup {
                         address -> dialectAt(caller, address)
                                 .whenComplete((dialect, error) ->
                                         untrusted.addAndGet(error != null && Calls.isUntrusted(error) ? 1 : 0)));
-                Waits.duringStart(world.threads(), reply);
+                Waits.duringStart(world.threads(), reply, stopped);
                 try {
                     return reply.join();
                 } catch (CompletionException e) {
@@ -375,7 +383,7 @@ final class DirectorySetup {
                 }
                 CompletableFuture<Void> pause = new CompletableFuture<>();
                 worker.schedule(() -> pause.complete(null), DIALECT_RETRY_NANOS);
-                Waits.duringStart(world.threads(), pause);
+                Waits.duringStart(world.threads(), pause, stopped);
             }
         } catch (IllegalArgumentException e) {
             throw new StartException(StartException.Kind.UNREACHABLE, name("join") + ": " + e.getMessage(), e);
@@ -405,7 +413,7 @@ final class DirectorySetup {
                     addresses,
                     new ReserveIdTask(settings.clusterName, ownAddress, incarnation),
                     deadlineNanos);
-            Waits.duringStart(world.threads(), ticket);
+            Waits.duringStart(world.threads(), ticket, stopped);
             return ticket.join();
         } catch (CompletionException e) {
             @Nullable Throwable cause = e.getCause();

@@ -55,6 +55,7 @@ import dev.coracle.internal.state.Replica;
 import dev.coracle.internal.status.ActivityCounters;
 import dev.coracle.internal.status.LocalStatus;
 import dev.coracle.internal.status.ReportCollector;
+import dev.coracle.internal.world.Waits;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.RaftObserver;
@@ -109,8 +110,9 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
         boolean started = false;
         try {
             long deadlineNanos = world.clock().nanoTime() + settings.startTimeoutNanos();
-            ClusterFile file =
-                    new DirectorySetup(settings, world, resources.worker, resources.directory).prepare(deadlineNanos);
+            ClusterFile file = new DirectorySetup(
+                            settings, world, resources.worker, resources.directory, resources.lifecycle.stopped())
+                    .prepare(deadlineNanos);
             RandomSource backoff = new SplittableRandom(world.random().nextLong())::nextInt;
             long startNonce = world.random().nextLong();
             Engine<C, R, S> engine = new Engine<>(settings, world, resources, file);
@@ -283,13 +285,19 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
                         runner::closeAgents,
                         network,
                         runner::closeLog,
-                        route::stopParked,
+                        this::failParkedRequests,
                         worker,
                         sender,
                         runner::releaseMachine));
 
         Network bound = bind(file(), sender, backoff);
         network.set(bound);
+        StopReason early = lifecycle.stopReason();
+        if (early != null) {
+            // The shutdown may have passed the network before it was set.
+            bound.close();
+            throw Waits.stoppedDuringStart(early);
+        }
         ClusterFile file = directory.change(known -> known.withAddress(advertisedAddress(known, bound)));
         bound.advertise(file.address());
         bound.tellStarts(directory.recordStart(startNonce));
@@ -356,6 +364,10 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
                             + ". It must be an address of this machine, with a port on which nothing else listens",
                     e);
         }
+    }
+
+    private void failParkedRequests() {
+        route.parked().forEach(attempt -> resources.closeQuietly(() -> attempt.stop(route.notRunning())));
     }
 
     private String advertisedAddress(ClusterFile file, Network bound) {

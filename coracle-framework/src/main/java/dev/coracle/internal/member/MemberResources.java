@@ -48,17 +48,22 @@ final class MemberResources {
 
     MemberResources(Settings<?, ?, ?> settings, World world) throws StartException, StorageException {
         directory = open(settings, world.disk());
-        threads = world.threads();
-        timing = Timing.of(settings, world.clock());
-        callbacks = new CallbackDispatcher(threads, settings.callbackExecutor);
-        stoppedForApplication = new StopFuture(callbacks);
-        Path name = directory.path().getFileName();
-        timer = new RequestTimer(threads.worker("coracle-timer-" + name, lifecycle::fail));
-        worker = threads.worker("coracle-worker-" + name, lifecycle::fail);
-        backupWorker = threads.worker("coracle-backup-" + name);
-        listeners = new ListenerNotifier(
-                lifecycle, worker, timing, settings.listeners, threads, "coracle-listener-" + name);
-        parts = List.of(worker, backupWorker);
+        try {
+            threads = world.threads();
+            timing = Timing.of(settings, world.clock());
+            callbacks = new CallbackDispatcher(threads, settings.callbackExecutor);
+            stoppedForApplication = new StopFuture(callbacks);
+            Path name = directory.path().getFileName();
+            timer = new RequestTimer(threads.worker("coracle-timer-" + name, lifecycle::fail));
+            worker = threads.worker("coracle-worker-" + name, lifecycle::fail);
+            backupWorker = threads.worker("coracle-backup-" + name);
+            listeners = new ListenerNotifier(
+                    lifecycle, worker, timing, settings.listeners, threads, "coracle-listener-" + name);
+            parts = List.of(worker, backupWorker);
+        } catch (RuntimeException | Error e) {
+            directory.close();
+            throw e;
+        }
     }
 
     /** Opens and locks the directory of a member. */
@@ -104,13 +109,14 @@ final class MemberResources {
     private void shutDown(StopReason reason) {
         try {
             // No iterator: the member may be stopping because memory has run out.
-            for (int i = 0; i < parts.size(); i++) {
-                closeQuietly(parts.get(i), reason);
+            List<AutoCloseable> open = parts;
+            for (int i = 0; i < open.size(); i++) {
+                closeQuietly(open.get(i));
             }
         } finally {
             // Unlock even after a failure, or no other node in this process could use the directory.
             directory.close();
-            closeQuietly(timer, reason);
+            closeQuietly(timer);
             reportStopped(reason);
         }
     }
@@ -126,12 +132,14 @@ final class MemberResources {
         }
     }
 
-    private static void closeQuietly(AutoCloseable part, StopReason reason) {
+    /** Runs one step of the shutdown, whose failure must not skip the later ones. */
+    void closeQuietly(AutoCloseable part) {
         try {
             part.close();
         } catch (Exception | OutOfMemoryError e) {
             // A failed log repeats its error on close, so errors are only logged after a normal stop.
-            if (reason.kind() != StopReason.Kind.FAILED) {
+            StopReason reason = lifecycle.stopReason();
+            if (reason == null || reason.kind() != StopReason.Kind.FAILED) {
                 LOG.warn("while stopping: {}", e.toString());
             }
         }

@@ -174,8 +174,7 @@ final class MemberStart {
         if (reason.cause() instanceof StorageException storage) {
             throw storage;
         }
-        throw new StartException(
-                StartException.Kind.REFUSED, "the node stopped while it started: " + reason.text(), reason.cause());
+        throw Waits.stoppedDuringStart(reason);
     }
 
     private void run() throws StorageException, StartException {

@@ -97,7 +97,7 @@ final class RaftifyLeader {
     @SuppressWarnings("unchecked") // The reply's type is the result type of the task.
     void perform(LeaderTask<?> task, long deadlineNanos, Reply<?> reply) {
         if (task instanceof ProposeTask<?> command) {
-            if (!command.refusesEmpty(reply)) {
+            if (!ProposeTask.refusesEmpty(command.data, reply)) {
                 propose(command.data, deadlineNanos, (Reply<@Nullable Object>) reply);
             }
         } else if (task instanceof ReserveIdTask request) {

@@ -177,6 +177,10 @@ public final class RaftifyMembership implements MembershipProtocol {
 
     @Override
     public boolean learn(Map<Long, String> addresses) {
+        if (replica.membership().equals(Membership.NONE)) {
+            // The member is starting. Recording its empty membership would erase the one in the cluster file.
+            return false;
+        }
         discovery.learn(addresses);
         recorder.persistSoon(this);
         return true;

@@ -3,6 +3,7 @@ package dev.coracle.internal.raftify;
 import dev.coracle.Caller;
 import dev.coracle.Member;
 import dev.coracle.StartException;
+import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.codec.CodecException;
 import dev.coracle.codec.InitialRole;
@@ -33,6 +34,7 @@ public record RaftifyTicket(long id, List<Member> members) {
     public static RaftifyTicket request(
             World world,
             World.Worker worker,
+            CompletableFuture<StopReason> stopped,
             Caller caller,
             List<String> addresses,
             String ownAddress,
@@ -43,7 +45,7 @@ public record RaftifyTicket(long id, List<Member> members) {
             SocketAddresses.parse(ownAddress);
             CompletableFuture<RequestIdResponse> response =
                     RaftifyRounds.requestId(caller, worker, world.clock(), addresses, ownAddress, deadlineNanos);
-            Waits.duringStart(world.threads(), response);
+            Waits.duringStart(world.threads(), response, stopped);
             ticket = of(response.join());
         } catch (CompletionException e) {
             @Nullable Throwable cause = e.getCause();

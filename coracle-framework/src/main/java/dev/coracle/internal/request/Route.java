@@ -71,9 +71,4 @@ public abstract class Route {
     public final List<Attempt<?>> parked() {
         return List.copyOf(parked.values());
     }
-
-    /** Fails all parked attempts. Called on shutdown. */
-    public final void stopParked() {
-        parked().forEach(attempt -> attempt.stop(notRunning()));
-    }
 }

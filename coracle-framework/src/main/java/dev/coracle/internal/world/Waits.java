@@ -1,6 +1,7 @@
 package dev.coracle.internal.world;
 
 import dev.coracle.StartException;
+import dev.coracle.StopReason;
 import dev.coracle.World;
 import java.util.concurrent.CompletableFuture;
 
@@ -8,6 +9,21 @@ import java.util.concurrent.CompletableFuture;
 public final class Waits {
 
     private Waits() {}
+
+    public static StartException stoppedDuringStart(StopReason reason) {
+        return new StartException(
+                StartException.Kind.REFUSED, "the node stopped while it started: " + reason.text(), reason.cause());
+    }
+
+    /** Waits for a step that runs on the member's worker, which drops its tasks when the member stops. */
+    public static void duringStart(
+            World.Threads threads, CompletableFuture<?> step, CompletableFuture<StopReason> stopped)
+            throws StartException {
+        duringStart(threads, CompletableFuture.anyOf(step, stopped));
+        if (!step.isDone()) {
+            throw stoppedDuringStart(stopped.join());
+        }
+    }
 
     /** Waits for a startup step. An interrupt fails the start. */
     public static void duringStart(World.Threads threads, CompletableFuture<?> future) throws StartException {

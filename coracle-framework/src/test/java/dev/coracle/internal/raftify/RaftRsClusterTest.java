@@ -337,6 +337,7 @@ class RaftRsClusterTest {
                 .isInstanceOfSatisfying(
                         RaftException.class, e -> assertThat(e.kind()).isEqualTo(RaftException.Kind.REFUSED))
                 .hasMessageContaining("at least 1");
+        assertThatThrownBy(() -> a.proposeWithIndex("").join()).hasMessageContaining("at least 1");
         assertThatThrownBy(() -> cluster.builder("x")
                         .dialect(Dialect.RAFT_RS)
                         .maxEntryBytes(8 << 20)
