@@ -36,6 +36,12 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
     /** The timeout of the leader's call to the joining node. */
     private static final Duration IDENTIFY_TIMEOUT = Duration.ofSeconds(2);
 
+    /**
+     * The leader may have two dead connections to a reused address, one for frames and one for gRPC. A failed call discards the
+     * one that it used, so only a third failure shows that the joiner is unreachable.
+     */
+    private static final int IDENTIFY_ATTEMPTS = 3;
+
     public JoinTask {
         HostAndPort.require("address", address, 1);
     }
@@ -123,7 +129,15 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
     }
 
     private CompletableFuture<byte[]> call(int kind, TaskContext local) {
-        return local.call(address, kind, new byte[0], IDENTIFY_TIMEOUT);
+        return call(kind, local, IDENTIFY_ATTEMPTS);
+    }
+
+    private CompletableFuture<byte[]> call(int kind, TaskContext local, int attempts) {
+        return local.call(address, kind, new byte[0], IDENTIFY_TIMEOUT)
+                .exceptionallyCompose(
+                        error -> attempts > 1 && TaskContext.kindOf(error) == CallException.Kind.UNREACHABLE
+                                ? call(kind, local, attempts - 1)
+                                : CompletableFuture.failedFuture(error));
     }
 
     /** Decodes the joining node's response. */
@@ -152,9 +166,9 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
         }
         if (joiner == null || refusal != null) {
             String text = "address: " + address + ": " + refusal;
-            // A timeout may only mean that the node's machine is busy.
-            boolean timedOut = TaskContext.kindOf(error) == CallException.Kind.DEADLINE;
-            reply.failed(timedOut ? MajorityCheck.retryable(text) : Replies.refused(text));
+            CallException.Kind kind = TaskContext.kindOf(error);
+            boolean busy = kind == CallException.Kind.DEADLINE || kind == CallException.Kind.OVERLOADED;
+            reply.failed(busy ? MajorityCheck.retryable(text) : Replies.refused(text));
             return;
         }
         Joiner found = joiner;

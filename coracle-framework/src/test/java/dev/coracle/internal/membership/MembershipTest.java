@@ -5,6 +5,7 @@ import static dev.coracle.Cluster.lines;
 import static dev.coracle.Cluster.until;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.coracle.Caller;
 import dev.coracle.Cluster;
@@ -34,6 +35,7 @@ import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.Transport;
+import dev.coracle.transport.grpc.CallException;
 import dev.coracle.transport.grpc.GrpcClient;
 import io.grpc.ChannelCredentials;
 import io.grpc.InsecureChannelCredentials;
@@ -63,6 +65,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class MembershipTest {
     @TempDir
@@ -115,6 +119,7 @@ class MembershipTest {
 
     @Test
     void nodesJoinOneAfterTheOther() throws Exception {
+        cluster.with(builder -> builder.raftAddress("127.0.0.1:0"));
         Raft<String, Long, Journal> first = cluster.start("a");
         first.propose("one").join();
         Raft<String, Long, Journal> second = join("b", first);
@@ -133,6 +138,7 @@ class MembershipTest {
 
     @Test
     void nodesThatJoinAtTheSameMomentGetDifferentIds() throws Exception {
+        cluster.with(builder -> builder.raftAddress("127.0.0.1:0"));
         Raft<String, Long, Journal> first = cluster.start("a");
         List<CompletableFuture<Raft<String, Long, Journal>>> starts = new ArrayList<>();
         List<RaftBuilder<String, Long, Journal>> builders = new ArrayList<>();
@@ -222,10 +228,14 @@ class MembershipTest {
         Raft<String, Long, Journal> second = join("b", first);
         second.close();
         String asked = first.raftAddress();
-        assertThatThrownBy(() -> cluster.builder("c")
-                        .join(asked)
-                        .requestTimeout(Duration.ofMillis(100))
-                        .start())
+        Throwable failure;
+        long millis = 100;
+        // On a busy machine, the time may be over before it asks.
+        do {
+            failure = catchThrowable(cluster.builder("c").join(asked).requestTimeout(Duration.ofMillis(millis))::start);
+            millis *= 2;
+        } while (millis < 5_000 && String.valueOf(failure).endsWith("nobody was asked"));
+        assertThat(failure)
                 .isInstanceOf(StartException.class)
                 .hasMessageMatching(
                         "none of the members \\[" + asked + "\\] could .* in time: " + asked + ": (?!" + asked + ").+");
@@ -283,18 +293,37 @@ class MembershipTest {
     @Test
     void aMemberWhoseDirectoryWasEmptiedTakesItsOwnPlace() throws Exception {
         Raft<String, Long, Journal> first = cluster.start("a");
-        join("b", first);
+        Raft<String, Long, Journal> second = join("b", first);
         Raft<String, Long, Journal> third = join("c", first);
         first.propose("one").join();
         cluster.stop("c");
         delete(cluster.directory("c"));
         Raft<String, Long, Journal> again = cluster.start(
                 "c", builder -> builder.raftAddress(third.raftAddress()).join(first.raftAddress()));
-        assertThat(again.id()).isGreaterThan(3);
+        assertThat(again.id()).isGreaterThan(third.id());
         assertThat(lines(again)).containsExactly("one");
         until(
                 "it replaced itself",
-                () -> first.members().stream().map(Member::id).toList().equals(List.of(1L, 2L, again.id())));
+                () -> first.members().stream()
+                        .map(Member::id)
+                        .toList()
+                        .equals(List.of(first.id(), second.id(), again.id())));
+    }
+
+    /** The leader's connections to a reused address may still be those to the previous process. */
+    @ParameterizedTest
+    @EnumSource(names = {"UNREACHABLE", "OVERLOADED", "DEADLINE"})
+    void aJoinSurvivesTransientFailuresOfTheLeadersCall(CallException.Kind failure) throws Exception {
+        AtomicInteger calls = new AtomicInteger();
+        cluster.in(onNetwork(
+                World.real(),
+                network -> new Wrapped(network, (address, kind, request, timeout) -> {
+                    if (kind == CallKind.IDENTIFY_JOINER && calls.incrementAndGet() <= 2) {
+                        return CompletableFuture.failedFuture(new CallException(failure, false, "failed by the test"));
+                    }
+                    return network.call(address, kind, request, timeout);
+                })));
+        assertThat(join("b", cluster.start("a")).members()).hasSize(2);
     }
 
     @Test
