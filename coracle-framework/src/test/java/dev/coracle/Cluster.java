@@ -3,30 +3,22 @@ package dev.coracle;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.node.StorageException;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.net.BindException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
-import java.util.Set;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** Members in this process, each in a directory of its own, over real files and the loopback. */
 public final class Cluster implements AutoCloseable {
-    private static final Random RANDOM = new Random();
     public static final Duration PATIENCE = Duration.ofSeconds(20);
 
     private final Path root;
@@ -61,7 +53,7 @@ public final class Cluster implements AutoCloseable {
         Journal journal = new Journal();
         journals.put(name, journal);
         RaftBuilder<String, Long, Journal> builder = Raft.builder(journal, Codec.utf8(), Codec.int64())
-                .raftAddress("127.0.0.1:0")
+                .raftAddress(freeAddress())
                 .tickInterval(Duration.ofMillis(40))
                 .requestTimeout(PATIENCE)
                 .segmentBytes(64 << 10);
@@ -122,7 +114,7 @@ public final class Cluster implements AutoCloseable {
         running.remove(name).close();
     }
 
-    /** Voters with ids from 1 and addresses that were free a moment ago. */
+    /** Voters with ids from 1 and free addresses. */
     public static List<Member> listed(int count) {
         List<Member> members = new ArrayList<>();
         for (String address : freeAddresses(count)) {
@@ -132,19 +124,11 @@ public final class Cluster implements AutoCloseable {
     }
 
     public static List<String> freeAddresses(int count) {
-        Set<String> addresses = new LinkedHashSet<>();
-        while (addresses.size() < count) {
-            // Below the ports that the system gives to others, of which one could take it meanwhile.
-            int port = 10_000 + RANDOM.nextInt(20_000);
-            try (ServerSocket free = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-                addresses.add("127.0.0.1:" + free.getLocalPort());
-            } catch (BindException taken) {
-                // The next one.
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
-        }
-        return List.copyOf(addresses);
+        return Stream.generate(Cluster::freeAddress).limit(count).toList();
+    }
+
+    private static String freeAddress() {
+        return "127.0.0.1:" + TestPorts.take();
     }
 
     /** Waits for something that nothing tells of. */
@@ -157,11 +141,14 @@ public final class Cluster implements AutoCloseable {
     }
 
     public static Raft<String, Long, Journal> leaderOf(List<Raft<String, Long, Journal>> rafts) {
-        Supplier<Raft<String, Long, Journal>> leader = () -> rafts.stream()
-                .filter(raft -> raft.leader().map(Member::id).orElse(0L) == raft.id())
-                .findFirst()
-                .orElse(null);
-        until("a leader", () -> leader.get() != null);
+        AtomicReference<Raft<String, Long, Journal>> leader = new AtomicReference<>();
+        until("a leader", () -> {
+            rafts.stream()
+                    .filter(raft -> raft.leader().map(Member::id).orElse(0L) == raft.id())
+                    .findFirst()
+                    .ifPresent(leader::set);
+            return leader.get() != null;
+        });
         return leader.get();
     }
 

@@ -43,9 +43,18 @@ class HangingMachineTest {
                 .inMemory()
                 .tickInterval(Duration.ofMillis(10))
                 .start()) {
-            var read = raft.read(Consistency.STALE, hanging -> hanging.released.join(), Duration.ofMillis(500));
-
-            assertThatThrownBy(read::get).hasCauseInstanceOf(RaftException.class);
+            CompletableFuture<Boolean> began = new CompletableFuture<>();
+            // On a busy machine, the deadline may pass before the query begins.
+            while (!began.isDone()) {
+                var read = raft.read(
+                        Consistency.STALE,
+                        hanging -> {
+                            began.complete(true);
+                            return hanging.released.join();
+                        },
+                        Duration.ofMillis(500));
+                assertThatThrownBy(read::get).hasCauseInstanceOf(RaftException.class);
+            }
             while (!raft.statusAsync().get().activity().unreadyReason().contains("running a query")) {
                 Thread.onSpinWait();
             }

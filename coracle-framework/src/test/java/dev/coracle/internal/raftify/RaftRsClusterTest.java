@@ -88,6 +88,7 @@ class RaftRsClusterTest {
 
     @Test
     void whoJoinsLearnsTheDialectAndEveryMemberTakesRequests() throws Exception {
+        cluster.with(builder -> builder.raftAddress("127.0.0.1:0"));
         Raft<String, Long, Journal> a = create();
         Raft<String, Long, Journal> b = join("b", a);
         Raft<String, Long, Journal> c = join("c", b);
