@@ -510,6 +510,25 @@ class MembersComeAndGoTest {
                 .equals(List.of(cluster.address(0), cluster.address(1), cluster.address(2))));
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void aMovedMemberThatStartsAfterTheElectionIsFound(int leader) {
+        begin(3);
+        assertThat(add(0, 1)).isEqualTo(1);
+        for (int host = 0; host < 3; host++) {
+            cluster.crash(host);
+            cluster.move(host);
+        }
+        cluster.startJoining(0, List.of(1, 2));
+        cluster.startFounder(1, List.of());
+        until(() -> cluster.leader() >= 0 && cluster.member(1) != null);
+        done(member(0).transferLeadership(member(leader).id()));
+        cluster.run(Duration.ofSeconds(5));
+        cluster.startFounder(2, List.of());
+        until(() -> cluster.member(2) != null && member(2).leader().isPresent());
+        assertThat(add(2, 1)).isEqualTo(2);
+    }
+
     @Test
     void whoWasRemovedWhileItWasDownHearsItFromThoseWhoCameLater() {
         begin(3);

@@ -29,6 +29,7 @@ import dev.coracle.internal.membership.LeaderSearch;
 import dev.coracle.internal.membership.Leadership;
 import dev.coracle.internal.membership.MembershipProtocol;
 import dev.coracle.internal.membership.MembershipRecorder;
+import dev.coracle.internal.membership.MovedMemberSearch;
 import dev.coracle.internal.membership.NativeLeaderRules;
 import dev.coracle.internal.membership.NativeMembership;
 import dev.coracle.internal.membership.Promotion;
@@ -222,6 +223,7 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
                         worker,
                         timing,
                         settings.seedAddresses()),
+                new MovedMemberSearch(node, replica, contacts, route, worker, timing, settings.seedAddresses()),
                 departure,
                 settings.learner);
     }

@@ -23,6 +23,7 @@ public final class NativeMembership implements MembershipProtocol {
     private final Announcer announcer;
     private final Promotion promotion;
     private final LeaderSearch search;
+    private final MovedMemberSearch movedSearch;
     private final Departure departure;
     private final boolean learner;
 
@@ -32,6 +33,7 @@ public final class NativeMembership implements MembershipProtocol {
             Announcer announcer,
             Promotion promotion,
             LeaderSearch search,
+            MovedMemberSearch movedSearch,
             Departure departure,
             boolean learner) {
         this.replica = replica;
@@ -39,6 +41,7 @@ public final class NativeMembership implements MembershipProtocol {
         this.announcer = announcer;
         this.promotion = promotion;
         this.search = search;
+        this.movedSearch = movedSearch;
         this.departure = departure;
         this.learner = learner;
     }
@@ -98,6 +101,7 @@ public final class NativeMembership implements MembershipProtocol {
     @Override
     public void start() {
         search.watch();
+        movedSearch.searchLater();
     }
 
     @Override

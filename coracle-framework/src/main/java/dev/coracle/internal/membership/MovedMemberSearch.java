@@ -1,0 +1,107 @@
+package dev.coracle.internal.membership;
+
+import dev.coracle.World;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.local.Contacts;
+import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.request.Attempt;
+import dev.coracle.internal.request.Route;
+import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.state.MemberTable;
+import dev.coracle.internal.state.Replica;
+import dev.coracle.raft.RawNode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Looks for silent members at the addresses given at startup, while there is a leader. After all members have moved, one
+ * that starts late may know none of the new addresses, and the others have ended their {@link LeaderSearch}.
+ *
+ * <p>Ends once every given address is a member's, or all members respond.
+ */
+public final class MovedMemberSearch {
+    private static final int ELECTION_TIMEOUTS_PER_SEARCH = 3;
+
+    private final NodeSlot node;
+    private final Replica<?, ?> replica;
+    private final Contacts contacts;
+    private final Route route;
+    private final World.Worker worker;
+    private final Timing timing;
+
+    /** The given addresses that the log has not assigned to any member. Used by the worker thread only. */
+    private final List<String> unassigned;
+
+    public MovedMemberSearch(
+            NodeSlot node,
+            Replica<?, ?> replica,
+            Contacts contacts,
+            Route route,
+            World.Worker worker,
+            Timing timing,
+            List<String> configuredAddresses) {
+        this.node = node;
+        this.replica = replica;
+        this.contacts = contacts;
+        this.route = route;
+        this.worker = worker;
+        this.timing = timing;
+        this.unassigned = new ArrayList<>(configuredAddresses);
+    }
+
+    void searchLater() {
+        worker.schedule(this::search, ELECTION_TIMEOUTS_PER_SEARCH * timing.electionNanos());
+    }
+
+    private void search() {
+        if (node.leader() == RawNode.NONE || !node.hasReplayed()) {
+            searchLater();
+            return;
+        }
+        MemberTable table = replica.membership().table();
+        table.members().values().forEach(member -> unassigned.remove(member.address()));
+        if (unassigned.isEmpty()) {
+            return;
+        }
+        // A given address may be an alias, or belong to a copy, of a member that responds where the log says.
+        Set<Long> silent = ConcurrentHashMap.newKeySet();
+        List<CompletableFuture<?>> probes = new ArrayList<>();
+        table.members().forEach((id, member) -> {
+            if (id != node.id()) {
+                probes.add(contacts.memberAt(member.address()).thenAccept(found -> {
+                    if (!found.equals(id)) {
+                        silent.add(id);
+                    }
+                }));
+            }
+        });
+        var unused = CompletableFuture.allOf(probes.toArray(CompletableFuture[]::new))
+                .thenRunAsync(() -> lookFor(silent, table), worker::execute);
+    }
+
+    private void lookFor(Set<Long> silent, MemberTable table) {
+        if (silent.isEmpty()) {
+            return;
+        }
+        for (String address : unassigned) {
+            var unused = contacts.memberAt(address)
+                    .thenAcceptAsync(
+                            id -> {
+                                MemberTable.Details member = table.member(id);
+                                if (member != null && silent.remove(id)) {
+                                    // A leader may need the member to commit its new address; a follower has to tell
+                                    // the leader.
+                                    contacts.learnFromMember(id, address);
+                                    AnnounceTask task = new AnnounceTask(id, address, member.incarnation());
+                                    new Attempt<>(route, task, timing.requestDeadlineNanos(), Replies.ignored())
+                                            .begin();
+                                }
+                            },
+                            worker::execute);
+        }
+        searchLater();
+    }
+}
