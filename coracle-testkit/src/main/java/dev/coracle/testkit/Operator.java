@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +33,9 @@ final class Operator {
 
     /** What is to be known of the member on a host. */
     private static final class Place {
+        /** The addresses of the other hosts that its last start by joining was given. */
+        List<String> given = List.of();
+
         /** Whether it is to join, since it came later, left, or lost what it had. */
         private boolean joins;
 
@@ -207,17 +211,30 @@ final class Operator {
             return;
         }
         cluster.host(host).disk().clearFault();
-        if (place.joins) {
+        if (place.joins || hasMovedOutOfSight(host)) {
             List<Integer> others = new ArrayList<>();
             for (int i = 0; i < cluster.hosts(); i++) {
                 if (i != host) {
                     others.add(i);
                 }
             }
+            place.given = others.stream().map(cluster::address).toList();
             cluster.startJoining(host, others, place.replaces ? place.lostId : 0);
         } else {
             cluster.startFirst(host, firstHosts);
         }
+    }
+
+    /**
+     * Tells whether a running joiner was not given the new address of a first member, whose own list names no joiners. As
+     * the guide says, one of the two must then be told where the other listens.
+     */
+    private boolean hasMovedOutOfSight(int first) {
+        return cluster.id(first) != 0
+                && hasSoundDisk(first)
+                && IntStream.range(firstHosts, places.size())
+                        .anyMatch(joiner -> cluster.isUp(joiner)
+                                && !places.get(joiner).given.contains(cluster.address(first)));
     }
 
     /** Starts some of those that are down, and goes on with replacing who lost its disk. */
