@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.coracle.SessionId;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.node.Failure;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 
@@ -45,6 +47,16 @@ class SessionsTest {
                             known -> assertThat(known.result()).isEqualTo(RESULT));
         }
         assertThat(sessions.find(command(session, 2, 1, 1))).isNull();
+    }
+
+    @Test
+    void aResultOfUnknownSizeIsWrittenAndReadAsInItsFixture() throws Exception {
+        SessionId session = sessions.open(5, 77);
+        sessions.appliedWithUnknownSize(command(session, 1, 1, 1), 6);
+        byte[] fixture = Files.readAllBytes(Path.of("src/test/resources/sessions-unknown-size"));
+        assertThat(sessions.pin().encode()).isEqualTo(fixture);
+        sessions.restore(Sessions.decode(fixture));
+        assertThat(refusal(command(session, 1, 1, 1)).kind()).isEqualTo(Failure.Kind.RESULT_GONE);
     }
 
     @Test
