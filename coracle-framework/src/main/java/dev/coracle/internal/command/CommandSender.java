@@ -116,7 +116,7 @@ public final class CommandSender<C, R extends @Nullable Object> {
 
     // ---- sessions
 
-    /** @param handle makes the application's view of the new session */
+    /** Opens a session; {@code handle} makes the application's view of it. */
     public <T> CompletableFuture<T> openSession(Function<SessionWindow, T> handle) {
         Promise<T> promise = requests.newPromise();
         PendingRequests.Request<T> pending = requests.newCommand(promise, 0);

@@ -114,7 +114,7 @@ public final class PendingRequests {
         return exception(failure, false);
     }
 
-    /** @param triedElsewhere whether the command may have been applied before the session was resumed */
+    /** The outcome is unknown if {@code triedElsewhere}: the session's earlier user may have had the command applied. */
     public RaftException exception(Failure failure, boolean triedElsewhere) {
         RaftException.Kind kind = switch (failure.kind()) {
             case NOT_LEADER, NO_LEADER -> RaftException.Kind.NO_LEADER;

@@ -12,6 +12,8 @@ public abstract class Route {
     private final ConcurrentSkipListMap<Long, Attempt<?>> parked = new ConcurrentSkipListMap<>();
 
     private final AtomicLong attempts = new AtomicLong();
+
+    @SuppressWarnings("this-escape") // The watchdog's constructor only stores the route.
     private final OverrunWatchdog overruns = new OverrunWatchdog(this);
 
     public abstract long nanoTime();
