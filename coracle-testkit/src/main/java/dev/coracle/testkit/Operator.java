@@ -211,7 +211,8 @@ final class Operator {
             return;
         }
         cluster.host(host).disk().clearFault();
-        if (place.joins || hasMovedOutOfSight(host)) {
+        place.joins |= hasMovedOutOfSight(host);
+        if (place.joins) {
             List<Integer> others = new ArrayList<>();
             for (int i = 0; i < cluster.hosts(); i++) {
                 if (i != host) {
