@@ -178,6 +178,25 @@ class CopiedDirectoryTest {
         propose(1);
     }
 
+    @Test
+    void aCloneOfAMemberThatCouldNotRecordItsStartIsRefused() {
+        int original = cluster.addHost();
+        SimDisk disk = cluster.host(original).disk();
+        disk.setFault((operation, path) -> {
+            if (path.endsWith("starts")) {
+                throw new IOException("Input/output error");
+            }
+        });
+        cluster.startJoining(original, List.of(0, 1, 2));
+        requireRunning(original);
+        disk.clearFault();
+        int clone = cluster.addHost();
+        cluster.putCopy(clone, disk.copy(), cluster.id(original));
+        cluster.startJoining(clone, List.of(0, 1, 2));
+        requireRefused(clone);
+        requireRunning(original);
+    }
+
     /** The clone of the only voter leads, whatever the others think of it: they take nothing from it. */
     @Test
     void aCloneOfTheOnlyVoterIsRefusedAndHarmsNoLearner() {

@@ -39,7 +39,7 @@ public final class CopyCheck {
     /**
      * The remembered starts of a peer.
      *
-     * @param start the last admitted start
+     * @param start the last admitted start, or 0 if the peer has never sent one
      * @param previous the start admitted before it, or 0
      * @param address the peer's address at the last start
      */
@@ -77,7 +77,8 @@ public final class CopyCheck {
     synchronized Verdict admit(Handshake caller) {
         List<Long> starts = caller.starts();
         if (starts.isEmpty()) {
-            // Older versions and in-memory members send no start history.
+            // An older version, a member in memory, or one that could not record its start. It may be cloned, too.
+            known.putIfAbsent(caller.node(), new Known(0, 0, caller.address()));
             return Verdict.ACCEPTED;
         }
         long newest = starts.get(starts.size() - 1);
@@ -88,7 +89,7 @@ public final class CopyCheck {
             // The previously admitted process is still running, so it is the original and its successor a clone.
             known.put(caller.node(), new Known(newest, 0, caller.address()));
         } else if (last.start != newest) {
-            if (!StartHistory.mayInclude(starts, last.start)) {
+            if (last.start != 0 && !StartHistory.mayInclude(starts, last.start)) {
                 return Verdict.refused(
                         RefusalCode.COPY,
                         Ids.nameOf(caller.node()) + " has started at " + last.address

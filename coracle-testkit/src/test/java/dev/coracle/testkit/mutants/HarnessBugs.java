@@ -359,7 +359,7 @@ final class HarnessBugs {
                     "an older copy of a directory is let in",
                     COPIED,
                     "internal/identity/CopyCheck.java",
-                    "if (!StartHistory.mayInclude(starts, last.start)) {",
+                    "if (last.start != 0 && !StartHistory.mayInclude(starts, last.start)) {",
                     "if (starts.isEmpty()) {"),
             new Mutant(
                     "a clone is let in beside its original",
