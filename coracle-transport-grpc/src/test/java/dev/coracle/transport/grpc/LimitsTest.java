@@ -9,6 +9,7 @@ import dev.coracle.node.transport.HostPort;
 import dev.coracle.raft.Bytes;
 import dev.coracle.transport.grpc.internal.frames.FrameConnection;
 import dev.coracle.transport.grpc.internal.frames.FrameConnectionTest;
+import dev.coracle.transport.grpc.internal.port.RequestBudget;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
 import dev.coracle.transport.grpc.internal.wire.CallRequest;
 import io.grpc.InsecureChannelCredentials;
@@ -138,9 +139,9 @@ class LimitsTest {
         assertFails(call, CallException.Kind.OVERLOADED, text).matches(failure -> !failure.mayHaveArrived());
     }
 
-    private static void untilServed(GrpcClient client, String address) {
+    private static void untilServed(GrpcClient client, String address, byte[] request) {
         long end = System.nanoTime() + LONG.toNanos();
-        while (client.call(address, COMMAND, NOTHING, LONG)
+        while (client.call(address, COMMAND, request, LONG)
                         .exceptionally(failure -> null)
                         .join()
                 == null) {
@@ -166,7 +167,7 @@ class LimitsTest {
         assertThat(late.call(address, JOIN, NOTHING, LONG)).succeedsWithin(LONG);
         assertThat(early.call(address, ECHO, NOTHING, LONG)).succeedsWithin(LONG);
         leaving.close();
-        untilServed(late, address);
+        untilServed(late, address, NOTHING);
 
         // The port is full again.
         GrpcTransport member = node(config(1));
@@ -185,6 +186,27 @@ class LimitsTest {
         }
         assertOverloaded(client().call(address, ECHO, NOTHING, LONG), "more than 8 requests");
         assertThat(node(config(1)).call(address, ECHO, NOTHING, LONG)).succeedsWithin(LONG);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {20_000, 3 << 20}) // In a frame, and over gRPC.
+    void requestsBeyondTheByteLimitAreRefusedAndNotExecuted(int size) throws Exception {
+        GrpcTransportConfig config = config(2).build();
+        config.settings.requestBudget = new RequestBudget(10_000);
+        GrpcTransport node = keep(GrpcTransport.bind(config));
+        node.start(inbound);
+        String address = node.boundAddress();
+        GrpcClient client = connected(client(), address, true);
+        var unused = client.call(address, WAIT, new byte[size], LONG);
+        CallHandler.Responder first = RecordingInbound.next(waiting);
+
+        for (int refused : new int[] {3_000, 30_000, 3 << 20}) {
+            assertOverloaded(client.call(address, COMMAND, new byte[refused], LONG), "bytes of requests");
+        }
+        assertThat(client().call(address, ECHO, new byte[1_000], LONG)).succeedsWithin(LONG);
+        first.answer(NOTHING);
+        untilServed(client, address, new byte[size]);
+        assertThat(commands).hasValue(1);
     }
 
     @ParameterizedTest
@@ -208,7 +230,7 @@ class LimitsTest {
                 .as("a member")
                 .succeedsWithin(LONG);
         stalled.close();
-        untilServed(client, address);
+        untilServed(client, address, NOTHING);
     }
 
     @ParameterizedTest

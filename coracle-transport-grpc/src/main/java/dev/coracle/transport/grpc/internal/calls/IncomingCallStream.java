@@ -104,13 +104,14 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> {
         Connection connection = AcceptedConnection.describe(call.getAttributes());
         AcceptedConnection caller = call.getAttributes().get(AcceptedConnection.KEY);
         for (CallPart request : requests) {
+            // The callback must not keep the payload in memory.
+            long number = request.number();
             dispatcher.handle(
                     request.payload(),
                     connection,
                     caller,
                     handler,
-                    (status, response, refused, release) ->
-                            reply(request.number(), status, response, refused, release));
+                    (status, response, refused, release) -> reply(number, status, response, refused, release));
         }
         paused.set(true);
         requestNextFrame();

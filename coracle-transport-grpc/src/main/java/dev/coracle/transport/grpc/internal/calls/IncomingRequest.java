@@ -64,6 +64,10 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
         this.outcome = outcome;
     }
 
+    boolean hasEnded() {
+        return ended.get();
+    }
+
     void handle(byte[] request) {
         retained = request.length <= MAX_RETAINED_BYTES ? request : null;
         try {

@@ -5,6 +5,7 @@ import dev.coracle.transport.grpc.CallHandler;
 import dev.coracle.transport.grpc.Connection;
 import dev.coracle.transport.grpc.internal.frames.FrameConnection;
 import dev.coracle.transport.grpc.internal.port.AcceptedConnection;
+import dev.coracle.transport.grpc.internal.port.RequestBudget;
 import dev.coracle.transport.grpc.internal.wire.Payload;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
@@ -13,6 +14,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -28,6 +30,9 @@ public final class RequestDispatcher {
     /** A header added locally to a call that must be refused because the handlers' queue is too long. */
     public static final Metadata.Key<String> BUSY = Metadata.Key.of("coracle-busy", Metadata.ASCII_STRING_MARSHALLER);
 
+    private static final Status TOO_MANY_BYTES = Status.RESOURCE_EXHAUSTED.withDescription(
+            "too many bytes of requests are pending: send fewer large requests at once, or raise the node's heap");
+
     private final int maxCalls;
 
     /** The limit including the capacity reserved for members. */
@@ -37,10 +42,13 @@ public final class RequestDispatcher {
     private final int maxRequestBytes;
     private final int maxResponseBytes;
     private final boolean acceptsFrames;
+    private final RequestBudget budget;
     private final AtomicInteger calls = new AtomicInteger();
 
     /** @param acceptsFrames whether replies carry the {@link #FRAMES} trailer */
-    public RequestDispatcher(int maxCalls, int maxRequestBytes, int maxResponseBytes, boolean acceptsFrames) {
+    public RequestDispatcher(
+            int maxCalls, int maxRequestBytes, int maxResponseBytes, boolean acceptsFrames, RequestBudget budget) {
+        this.budget = budget;
         this.acceptsFrames = acceptsFrames;
         this.maxCalls = maxCalls;
         maxCallsWithReserve = maxCalls + maxCalls / 4L;
@@ -95,6 +103,16 @@ public final class RequestDispatcher {
         return anySize(limited(handler));
     }
 
+    /**
+     * Like {@link #method}, within the server's {@link RequestBudget}. The method must run on the event loop, because gRPC
+     * buffers the bytes of a call that has not started without reporting them.
+     *
+     * @param executor runs the handler
+     */
+    public ServerCallHandler<byte[], Payload> budgeted(Handler handler, Executor executor) {
+        return unary(limited(handler), executor, true);
+    }
+
     /** Handles a request that arrived in a frame. */
     void handle(
             byte[] bytes,
@@ -103,15 +121,18 @@ public final class RequestDispatcher {
             Handler handler,
             Outcome outcome) {
         int pending = calls.incrementAndGet();
+        int size = bytes.length;
+        boolean fits = budget.add(size, size);
         IncomingRequest request =
                 newRequest(limited(handler), connection, caller, pending, (status, response, refused, release) -> {
                     calls.decrementAndGet();
+                    budget.release(size);
                     outcome.ended(status, response, refused, release);
                 });
-        if (pending <= maxCallsWithReserve) {
+        if (fits && pending <= maxCallsWithReserve) {
             request.handle(bytes);
         } else {
-            request.refused(tooMany);
+            request.refused(fits ? tooMany : TOO_MANY_BYTES);
         }
     }
 
@@ -134,6 +155,10 @@ public final class RequestDispatcher {
 
     /** Wraps a handler as a gRPC method to which only the port's message size limit applies. */
     public ServerCallHandler<byte[], Payload> anySize(Handler handler) {
+        return unary(handler, Runnable::run, false);
+    }
+
+    private ServerCallHandler<byte[], Payload> unary(Handler handler, Executor executor, boolean budgeted) {
         return (call, headers) -> {
             int pending = calls.incrementAndGet();
             if (pending > maxCallsWithReserve || headers.containsKey(BUSY)) {
@@ -141,9 +166,13 @@ public final class RequestDispatcher {
                 call.close(tooMany, refusal());
                 return new ServerCall.Listener<>() {};
             }
+            UnaryCall listener = new UnaryCall(call, handler, executor, pending);
+            if (budgeted) {
+                RequestBudget.limitCurrentCall(() -> listener.incoming.refused(TOO_MANY_BYTES));
+            }
             // Ask for two messages, so that a second request is detected as an error.
             call.request(2);
-            return new UnaryCall(call, handler, pending);
+            return listener;
         };
     }
 
@@ -156,14 +185,16 @@ public final class RequestDispatcher {
     private final class UnaryCall extends ServerCall.Listener<byte[]> {
         private final ServerCall<byte[], Payload> call;
         private final IncomingRequest incoming;
+        private final Executor executor;
 
         /** Completes when gRPC no longer buffers any part of the reply. */
         private final CompletableFuture<Boolean> released = new CompletableFuture<>();
 
-        private byte @Nullable [] request;
+        private volatile byte @Nullable [] request;
         private boolean extraRequest;
 
-        UnaryCall(ServerCall<byte[], Payload> call, Handler handler, int pending) {
+        UnaryCall(ServerCall<byte[], Payload> call, Handler handler, Executor executor, int pending) {
+            this.executor = executor;
             this.call = call;
             Attributes attributes = call.getAttributes();
             incoming = newRequest(
@@ -177,14 +208,19 @@ public final class RequestDispatcher {
         @Override
         public void onMessage(byte[] bytes) {
             extraRequest = request != null;
-            request = bytes;
+            // The rest of a refused request may still arrive, and must not be executed.
+            request = incoming.hasEnded() ? null : bytes;
         }
 
         @Override
         public void onHalfClose() {
+            executor.execute(this::dispatch);
+        }
+
+        private void dispatch() {
             byte[] bytes = request;
             request = null;
-            if (bytes == null || extraRequest) {
+            if (bytes == null || extraRequest || incoming.hasEnded()) {
                 incoming.refused(Status.INVALID_ARGUMENT.withDescription("a call must have exactly one request"));
             } else {
                 incoming.handle(bytes);
@@ -221,6 +257,7 @@ public final class RequestDispatcher {
         public void onCancel() {
             onComplete();
             incoming.failed(Status.CANCELLED);
+            request = null;
         }
     }
 }

@@ -13,6 +13,7 @@ import dev.coracle.transport.grpc.CallHandler;
 import dev.coracle.transport.grpc.RaftServiceHandler;
 import dev.coracle.transport.grpc.TransportListener;
 import dev.coracle.transport.grpc.internal.port.ReplyBudget;
+import dev.coracle.transport.grpc.internal.port.RequestBudget;
 import dev.coracle.transport.grpc.internal.wire.Batch;
 import io.grpc.ChannelCredentials;
 import io.grpc.InsecureChannelCredentials;
@@ -50,6 +51,7 @@ public final class GrpcSettings extends TransportSettings {
     public int maxIncomingConnections =
             (int) Math.min(Integer.MAX_VALUE, Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_CONNECTION);
     public ReplyBudget replyBudget = ReplyBudget.PROCESS;
+    public RequestBudget requestBudget = RequestBudget.PROCESS;
     public int ioThreads = 2;
     public Duration silenceTimeout = Duration.ofSeconds(4);
     public Duration snapshotResumeTimeout = Duration.ofMinutes(1);

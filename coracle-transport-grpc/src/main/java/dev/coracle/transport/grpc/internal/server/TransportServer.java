@@ -75,7 +75,11 @@ public final class TransportServer {
         boolean acceptsFrames = config.dialect == Dialect.NATIVE && (tls != null || !encrypted);
 
         RequestDispatcher dispatcher = new RequestDispatcher(
-                config.maxCalls, config.maxFrameBytes, config.maxFrameBytes - Batch.OVERHEAD_BYTES, acceptsFrames);
+                config.maxCalls,
+                config.maxFrameBytes,
+                config.maxFrameBytes - Batch.OVERHEAD_BYTES,
+                acceptsFrames,
+                config.requestBudget);
         CallService calls = new CallService(config.clusterId, config.admission, config.callHandler);
         FramedService messages = new FramedService(
                 FrameConnection.PREFACE,
@@ -97,7 +101,7 @@ public final class TransportServer {
                 .addMethod(
                         GrpcMethods.SNAPSHOT.server,
                         (call, headers) -> chunks.handler().apply(call))
-                .addMethod(GrpcMethods.CALL.server, dispatcher.method(calls))
+                .addMethod(GrpcMethods.CALL.server, dispatcher.budgeted(calls, threads.handlers))
                 .build();
         RaftService raftService = new RaftService(config, inbox, scheduler, snapshotExecutor, admission, dispatcher);
 
@@ -121,6 +125,7 @@ public final class TransportServer {
                 .bossEventLoopGroup(threads.eventLoops)
                 .workerEventLoopGroup(threads.eventLoops)
                 .addTransportFilter(connections)
+                .addStreamTracerFactory(config.requestBudget)
                 .directExecutor()
                 .callExecutor(new ExecutorByMethod())
                 .addServices(services)
@@ -184,7 +189,7 @@ public final class TransportServer {
         connections.close();
     }
 
-    /** Runs message streams, which never block, on the event loops, and all other methods on thread pools. */
+    /** Receives message streams and native requests on the event loops, and runs all other methods on thread pools. */
     private final class ExecutorByMethod implements ServerCallExecutorSupplier {
         @Override
         public <Q, R> @Nullable Executor getExecutor(ServerCall<Q, R> call, Metadata metadata) {
@@ -198,12 +203,12 @@ public final class TransportServer {
             if (method.equals(RaftServiceMethods.SEND_MESSAGE.server.getFullMethodName())) {
                 return threads.control;
             }
-            // Calls are counted only once they run, so blocked handlers would let the queue grow without bound.
+            // Not all queued calls are counted, so blocked handlers would let the queue grow without bound.
             if (threads.handlers.getQueue().size() > Math.max(config.maxCalls, MIN_QUEUED_CALLS)) {
                 metadata.put(RequestDispatcher.BUSY, "1");
                 return Runnable::run;
             }
-            return threads.handlers;
+            return method.equals(GrpcMethods.CALL.server.getFullMethodName()) ? Runnable::run : threads.handlers;
         }
     }
 }

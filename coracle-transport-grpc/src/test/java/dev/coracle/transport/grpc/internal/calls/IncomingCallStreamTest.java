@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.codec.CodecException;
+import dev.coracle.transport.grpc.internal.port.RequestBudget;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
 import dev.coracle.transport.grpc.internal.wire.GrpcMethods;
@@ -77,7 +78,7 @@ class IncomingCallStreamTest {
         IncomingCallStream calls = new IncomingCallStream(
                 threads.timer,
                 threads,
-                new RequestDispatcher(10, 100, 100, true),
+                new RequestDispatcher(10, 100, 100, true, RequestBudget.PROCESS),
                 (request, from, reply) -> reply.done(Payload.EMPTY),
                 connection);
         calls.onMessage(frame(1 << 20));

@@ -41,6 +41,7 @@ import dev.coracle.transport.grpc.RaftServiceClient;
 import dev.coracle.transport.grpc.RaftServiceHandler;
 import dev.coracle.transport.grpc.RawPeer;
 import dev.coracle.transport.grpc.internal.calls.RequestDispatcher;
+import dev.coracle.transport.grpc.internal.port.RequestBudget;
 import dev.coracle.transport.grpc.internal.wire.Payload;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.InsecureServerCredentials;
@@ -219,7 +220,7 @@ class RaftServiceTest {
     @MethodSource("calls")
     void theClientWritesAndReadsRaftifysBytes(Golden golden) throws Exception {
         BlockingQueue<byte[]> requests = new LinkedBlockingQueue<>();
-        RequestDispatcher unary = new RequestDispatcher(10, 1 << 20, 1 << 20, false);
+        RequestDispatcher unary = new RequestDispatcher(10, 1 << 20, 1 << 20, false, RequestBudget.PROCESS);
         Server raftify = NettyServerBuilder.forAddress(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), InsecureServerCredentials.create())
                 .directExecutor()

@@ -1,0 +1,90 @@
+package dev.coracle.transport.grpc.internal.port;
+
+import io.grpc.Context;
+import io.grpc.Metadata;
+import io.grpc.ServerStreamTracer;
+import io.grpc.Status;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Limits the memory of requests until their calls end. As a tracer, it counts the bytes of gRPC calls as they arrive,
+ * because gRPC buffers the incomplete messages of all calls at once. Thread-safe.
+ */
+public final class RequestBudget extends ServerStreamTracer.Factory {
+    /** The default, which all transports of the process share as they share the heap. */
+    public static final RequestBudget PROCESS =
+            new RequestBudget(Runtime.getRuntime().maxMemory() / 8);
+
+    /** A request up to this size is never refused, so that joins, administration and small commands get through. */
+    private static final int SMALL_BYTES = 2 << 10;
+
+    private static final Context.Key<Account> ACCOUNT = Context.key("coracle-request-bytes");
+
+    private final long maxBytes;
+    private final AtomicLong usedBytes = new AtomicLong();
+
+    public RequestBudget(long maxBytes) {
+        this.maxBytes = maxBytes;
+    }
+
+    /**
+     * Counts bytes that have arrived, and returns whether their request may proceed. They must be released either way.
+     *
+     * @param requestBytes the size of the request so far
+     */
+    public boolean add(long arrivedBytes, long requestBytes) {
+        // Only the other requests count against the limit, so that a request of any size can be served.
+        return usedBytes.addAndGet(arrivedBytes) - requestBytes <= maxBytes || requestBytes <= SMALL_BYTES;
+    }
+
+    public void release(long bytes) {
+        usedBytes.addAndGet(-bytes);
+    }
+
+    /** Starts counting the bytes of the current call. {@code refuse} runs at most once, on the call's event loop. */
+    public static void limitCurrentCall(Runnable refuse) {
+        ACCOUNT.get().refuse = refuse;
+    }
+
+    @Override
+    public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
+        return new Account();
+    }
+
+    private final class Account extends ServerStreamTracer {
+        /** Null while the call is not counted. */
+        private volatile @Nullable Runnable refuse;
+
+        private long bytes;
+
+        @Override
+        public Context filterContext(Context context) {
+            return context.withValue(ACCOUNT, this);
+        }
+
+        @Override
+        public synchronized void inboundWireSize(long arrived) {
+            Runnable action = refuse;
+            if (action == null) {
+                return;
+            }
+            bytes += arrived;
+            if (!add(arrived, bytes)) {
+                stop();
+                action.run();
+            }
+        }
+
+        @Override
+        public void streamClosed(Status status) {
+            stop();
+        }
+
+        private synchronized void stop() {
+            refuse = null;
+            release(bytes);
+            bytes = 0;
+        }
+    }
+}
