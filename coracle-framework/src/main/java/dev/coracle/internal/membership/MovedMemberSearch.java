@@ -91,7 +91,9 @@ public final class MovedMemberSearch {
                     .thenAcceptAsync(
                             id -> {
                                 MemberTable.Details member = table.member(id);
-                                if (member != null && silent.remove(id)) {
+                                if (member != null
+                                        && !contacts.isReachableElsewhere(id, address)
+                                        && silent.remove(id)) {
                                     // A leader may need the member to commit its new address; a follower has to tell
                                     // the leader.
                                     contacts.learnFromMember(id, address);
