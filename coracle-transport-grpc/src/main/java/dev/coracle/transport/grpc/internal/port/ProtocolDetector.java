@@ -13,6 +13,7 @@ import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.EventLoopGroup;
+import io.netty.channel.FixedRecvByteBufAllocator;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.codec.ByteToMessageDecoder;
@@ -50,6 +51,7 @@ public final class ProtocolDetector {
     private static final byte[] TLS = {22, 3};
 
     private static final long ACCEPT_PAUSE_MILLIS = 2;
+    private static final int GRPC_READ_BYTES = 16 << 10;
 
     private final EventLoopGroup eventLoops;
     private final Duration handshakeTimeout;
@@ -130,6 +132,9 @@ public final class ProtocolDetector {
 
     private static NioSocketChannel replaying(ByteBuf consumed, NioServerSocketChannel server, AcceptedSocket socket) {
         NioSocketChannel fresh = new NioSocketChannel(server, socket.raw);
+        // gRPC keeps slices of the buffer in which consecutive reads accumulate. With Netty's defaults, 16 KiB of an
+        // incomplete request can keep a mebibyte alive, which the RequestBudget does not see.
+        fresh.config().setRecvByteBufAllocator(new FixedRecvByteBufAllocator(GRPC_READ_BYTES).maxMessagesPerRead(1));
         fresh.pipeline().addLast(new ChannelInboundHandlerAdapter() {
             @Override
             public void channelActive(ChannelHandlerContext channel) {
