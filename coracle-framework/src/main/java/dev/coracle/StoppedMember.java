@@ -37,7 +37,6 @@ import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -275,12 +274,7 @@ public final class StoppedMember implements AutoCloseable {
     }
 
     private static List<Long> ids(ConfState configuration) {
-        TreeSet<Long> ids = new TreeSet<>(Long::compareUnsigned);
-        ids.addAll(configuration.voters());
-        ids.addAll(configuration.votersOutgoing());
-        ids.addAll(configuration.learners());
-        ids.addAll(configuration.learnersNext());
-        return List.copyOf(ids);
+        return List.copyOf(Ids.allOf(configuration));
     }
 
     /**

@@ -8,7 +8,6 @@ import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.SnapshotMetadata;
-import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -69,11 +68,10 @@ public record BackupHead(
                 .text(address)
                 .int64(snapshot.index())
                 .int64(snapshot.term());
-        for (List<Long> ids :
-                List.of(members.voters(), members.learners(), members.votersOutgoing(), members.learnersNext())) {
-            out.int32(ids.size());
-            ids.forEach(out::int64);
-        }
+        out.ids(members.voters())
+                .ids(members.learners())
+                .ids(members.votersOutgoing())
+                .ids(members.learnersNext());
         return out.bool(members.autoLeave()).int64(dataBytes).int64(lastIndex).toByteArray();
     }
 
@@ -87,10 +85,10 @@ public record BackupHead(
         long index = in.int64("index");
         long term = in.int64("term");
         ConfState members = new ConfState(
-                ids("voters", in),
-                ids("learners", in),
-                ids("votersOutgoing", in),
-                ids("learnersNext", in),
+                in.ids("voters"),
+                in.ids("learners"),
+                in.ids("votersOutgoing"),
+                in.ids("learnersNext"),
                 in.bool("autoLeave"));
         SnapshotMetadata snapshot = new SnapshotMetadata(index, term, members);
         BackupHead head = new BackupHead(
@@ -102,13 +100,5 @@ public record BackupHead(
                 "last",
                 head.lastIndex + " must not be less than the snapshot's index " + index);
         return head;
-    }
-
-    private static List<Long> ids(String field, ByteReader in) throws MalformedException {
-        List<Long> ids = new ArrayList<>();
-        for (int i = in.count(field, Long.BYTES); i > 0; i--) {
-            ids.add(in.int64(field));
-        }
-        return ids;
     }
 }

@@ -3,12 +3,11 @@ package dev.coracle.internal.backup;
 import dev.coracle.World;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.node.Clock;
-import dev.coracle.node.Failure;
-import dev.coracle.node.Reply;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.transport.grpc.CallHandler.Responder;
 import java.io.IOException;
@@ -67,17 +66,7 @@ public final class BackupSender implements AutoCloseable {
         }
         backups.open(
                 clock.nanoTime() + Math.max(1, Math.min(leftNanos, TimeUnit.HOURS.toNanos(1))),
-                new Reply<>() {
-                    @Override
-                    public void done(BackupSource.Opened opened) {
-                        begin(opened, responder);
-                    }
-
-                    @Override
-                    public void failed(Failure failure) {
-                        responder.refuse(failure.text());
-                    }
-                },
+                Replies.of(opened -> begin(opened, responder), failure -> responder.refuse(failure.text())),
                 e -> responder.refuse(String.valueOf(e.getMessage())));
     }
 

@@ -9,7 +9,6 @@ import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
-import dev.coracle.raft.RawNode;
 import dev.coracle.raft.SnapshotMetadata;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -78,7 +77,7 @@ public final class BackupSource implements AutoCloseable {
 
     private void open(SnapshotMetadata snapshot, Reply<Opened> reply, Consumer<StorageException> unreadable) {
         if (closed) {
-            reply.failed(new Failure(Failure.Kind.STOPPED, RawNode.NONE, "the node has stopped"));
+            reply.failed(Replies.failure(Failure.Kind.STOPPED, "the node has stopped"));
             return;
         }
         try {

@@ -11,14 +11,24 @@ public final class Replies {
 
     private Replies() {}
 
+    /** A failure that names no leader. */
+    public static Failure failure(Failure.Kind kind, String text) {
+        return new Failure(kind, RawNode.NONE, text);
+    }
+
     /** A failure for a request that had no effect and should not be retried. */
     public static Failure refused(String text) {
-        return new Failure(Failure.Kind.REFUSED_CONFIG, RawNode.NONE, text);
+        return failure(Failure.Kind.REFUSED_CONFIG, text);
     }
 
     /** A reply that passes a result to {@code next} and a failure to {@code outer}. */
     public static <T extends @Nullable Object> Reply<T> onDone(Reply<?> outer, Consumer<? super T> next) {
         return Replies.<T>of(next, outer::failed);
+    }
+
+    /** A reply that passes the outcome to {@code outer} without the result. */
+    public static <T extends @Nullable Object> Reply<T> withoutResult(Reply<Done> outer) {
+        return Replies.<T>onDone(outer, result -> outer.done(Done.DONE));
     }
 
     /** A reply made of two functions. */

@@ -4,6 +4,8 @@ import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
 
 /** Reads and validates untrusted bytes in the encoding of {@link ByteWriter}. */
 public final class ByteReader {
@@ -78,6 +80,15 @@ public final class ByteReader {
         } catch (CharacterCodingException e) {
             throw new MalformedException(field, "its " + bytes.length + " bytes are not valid UTF-8");
         }
+    }
+
+    /** Reads a count and that many ids. */
+    public List<Long> ids(String field) throws MalformedException {
+        List<Long> ids = new ArrayList<>();
+        for (int i = count(field, Long.BYTES); i > 0; i--) {
+            ids.add(int64(field));
+        }
+        return List.copyOf(ids);
     }
 
     /** Checks that nothing is left. */

@@ -2,6 +2,7 @@ package dev.coracle.internal.bytes;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.Collection;
 
 /** Writes the framework's encodings: fixed-width big-endian numbers, and length-prefixed strings and bytes. */
 public final class ByteWriter {
@@ -41,6 +42,13 @@ public final class ByteWriter {
 
     public ByteWriter text(String value) {
         return bytes(value.getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** Writes a count and that many ids. */
+    public ByteWriter ids(Collection<Long> ids) {
+        int32(ids.size());
+        ids.forEach(this::int64);
+        return this;
     }
 
     public byte[] toByteArray() {

@@ -12,7 +12,6 @@ import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.internal.rpc.StaggeredCalls;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Failure;
-import dev.coracle.raft.RawNode;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -111,7 +110,7 @@ public final class ClientRoute extends Route {
 
     @Override
     public Failure notRunning() {
-        return new Failure(Failure.Kind.STOPPED, RawNode.NONE, "the client was closed");
+        return Replies.failure(Failure.Kind.STOPPED, "the client was closed");
     }
 
     @Override
@@ -128,7 +127,7 @@ public final class ClientRoute extends Route {
         long clusterId = cluster.id();
         if (current == null || !current.acceptsRequests() || current.found().clusterId() != clusterId) {
             // This parks the attempt; a successful search wakes it.
-            attempt.failed(new Failure(Failure.Kind.NO_LEADER, RawNode.NONE, noLeaderReason));
+            attempt.failed(Replies.failure(Failure.Kind.NO_LEADER, noLeaderReason));
             if (searchRequested.compareAndSet(false, true)) {
                 worker.execute(() -> {
                     searchRequested.set(false);
@@ -193,8 +192,7 @@ public final class ClientRoute extends Route {
             if (error instanceof ClientSearch.NoReplyException failure) {
                 noLeaderReason = Calls.text(failure);
                 if (failure.kind() != Failure.Kind.NO_LEADER) {
-                    parked().forEach(
-                                    attempt -> attempt.stop(new Failure(failure.kind(), RawNode.NONE, noLeaderReason)));
+                    parked().forEach(attempt -> attempt.stop(Replies.failure(failure.kind(), noLeaderReason)));
                 }
             } else if (error == null) {
                 onSearchResult(reply);

@@ -1,6 +1,7 @@
 package dev.coracle.internal.client;
 
 import dev.coracle.Caller;
+import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.client.ClusterBinding.MembersReply;
@@ -10,7 +11,6 @@ import dev.coracle.internal.request.TaskCodec;
 import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.rpc.StaggeredCalls;
 import dev.coracle.node.Failure;
-import dev.coracle.raft.RawNode;
 import dev.coracle.transport.grpc.CallException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -94,7 +94,7 @@ final class ClientTarget {
         Call call = new Call(attempt, new CompletableFuture<>(), tryNanos);
         pending.put(attempt.number(), call);
         if (retired) {
-            fail(call, new Failure(Failure.Kind.NO_LEADER, RawNode.NONE, found.address() + ": it no longer leads"));
+            fail(call, Replies.failure(Failure.Kind.NO_LEADER, found.address() + ": it no longer leads"));
             return;
         }
         long leftNanos = tryNanos + attempt.deadlineNanos() - attempt.tryDeadlineNanos();

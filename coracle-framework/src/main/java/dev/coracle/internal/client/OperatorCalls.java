@@ -118,10 +118,7 @@ public final class OperatorCalls {
             if (first.index >= commit) {
                 return CompletableFuture.completedFuture(first);
             }
-            byte[] request = new ByteWriter()
-                    .int64(commit)
-                    .int64(Attempt.forwardedTimeout(timeout.toNanos()))
-                    .toByteArray();
+            byte[] request = Calls.awaitAppliedRequest(commit, Attempt.forwardedTimeout(timeout.toNanos()));
             return call(clusterId, address, CallKind.AWAIT_APPLIED, request, timeout)
                     .thenCompose(applied -> takeSnapshot(clusterId, address))
                     // That snapshot may have been in progress already; the next one cannot have been.

@@ -46,6 +46,6 @@ public record CloseSessionTask(SessionId session) implements VoidTask {
             return;
         }
         byte[] command = new Envelope.CloseSession(session).encode();
-        local.node().propose(command, deadlineNanos, Replies.onDone(reply, nothing -> reply.done(Done.DONE)));
+        local.node().propose(command, deadlineNanos, Replies.withoutResult(reply));
     }
 }

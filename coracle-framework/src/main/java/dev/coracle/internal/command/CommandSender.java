@@ -16,7 +16,6 @@ import dev.coracle.internal.state.Sessions;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.Check;
-import dev.coracle.raft.RawNode;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -26,9 +25,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Encodes and checks the application's commands and queries, and sends them to the leader. Thread-safe. */
 public final class CommandSender<C, R extends @Nullable Object> {
-    private static final Failure WINDOW_FULL = new Failure(
+    private static final Failure WINDOW_FULL = Replies.failure(
             Failure.Kind.OVERLOADED,
-            RawNode.NONE,
             "the session's window is full: its oldest pending command is " + Sessions.WINDOW
                     + " sequence numbers behind");
 
@@ -102,14 +100,13 @@ public final class CommandSender<C, R extends @Nullable Object> {
             options.check.accept(command);
             return null;
         } catch (CommandRefusedException e) {
-            return new Failure(Failure.Kind.COMMAND_REFUSED, RawNode.NONE, e.getMessage());
+            return Replies.failure(Failure.Kind.COMMAND_REFUSED, e.getMessage());
         }
     }
 
     private Failure tooLarge(byte[] command) {
-        return new Failure(
+        return Replies.failure(
                 Failure.Kind.TOO_LARGE,
-                RawNode.NONE,
                 "command: " + command.length + " bytes, must not exceed " + options.name.apply("maxEntryBytes") + " "
                         + options.maxEntryBytes);
     }

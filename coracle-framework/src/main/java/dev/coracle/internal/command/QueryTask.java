@@ -13,7 +13,6 @@ import dev.coracle.internal.request.TaskContext;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
-import dev.coracle.raft.RawNode;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -57,9 +56,8 @@ public record QueryTask<R extends @Nullable Object>(byte[] query, Codec<R> resul
             try {
                 result = ApplicationCode.call(machine, query);
             } catch (ApplicationCode.FailedException e) {
-                reply.failed(new Failure(
+                reply.failed(Replies.failure(
                         Failure.Kind.COMMAND_REFUSED,
-                        RawNode.NONE,
                         e.thrown() instanceof CommandRefusedException refusal
                                 ? refusal.getMessage()
                                 : "the query threw: " + e.getMessage()));

@@ -15,7 +15,6 @@ import dev.coracle.internal.state.Sessions;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.Check;
-import dev.coracle.raft.RawNode;
 import org.jspecify.annotations.Nullable;
 
 /** Replicates a command of a client's session. */
@@ -64,7 +63,7 @@ public final class SessionProposeTask<R extends @Nullable Object> extends Comman
         if (outcome instanceof Sessions.Outcome.Applied applied) {
             reply.done((R) applied.result());
         } else if (outcome instanceof Sessions.Outcome.Refused refused) {
-            Failure failure = new Failure(refused.kind(), RawNode.NONE, refused.text());
+            Failure failure = Replies.failure(refused.kind(), refused.text());
             // An expired session has no record of the sequence number.
             if (failure.certainty() == Failure.Certainty.NOT_DONE && failure.kind() != Failure.Kind.SESSION_EXPIRED) {
                 SessionReply.refuse(reply, failure);
@@ -82,9 +81,8 @@ public final class SessionProposeTask<R extends @Nullable Object> extends Comman
         try {
             reply.done(ApplicationCode.call(results::decode, remembered));
         } catch (ApplicationCode.FailedException e) {
-            reply.failed(new Failure(
+            reply.failed(Replies.failure(
                     Failure.Kind.RESULT_GONE,
-                    RawNode.NONE,
                     "the command was applied once, but its result cannot be decoded: " + e.getMessage()));
         }
     }

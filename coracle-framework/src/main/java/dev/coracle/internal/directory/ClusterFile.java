@@ -62,9 +62,7 @@ public record ClusterFile(
         public static final Past NONE = new Past(Collections.emptySortedSet(), 1);
 
         public Past {
-            SortedSet<Long> sorted = new TreeSet<>(Long::compareUnsigned);
-            sorted.addAll(removed);
-            removed = Collections.unmodifiableSortedSet(sorted);
+            removed = Collections.unmodifiableSortedSet(Ids.sorted(removed));
         }
     }
 

@@ -9,6 +9,7 @@ import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Logging;
 import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.rpc.Identity;
 import dev.coracle.node.Clock;
 import dev.coracle.transport.grpc.CallException;
@@ -17,7 +18,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -93,11 +93,12 @@ public final class IdentityCheck {
 
     private void onReply(Member member, @Nullable Throwable error) {
         pendingCalls--;
-        Throwable cause = error instanceof CompletionException && error.getCause() != null ? error.getCause() : error;
-        if (cause == null) {
+        if (error == null) {
             agreed.add(member.id());
-        } else if (cause instanceof CallException call && call.kind() == CallException.Kind.REFUSED) {
-            finish(new StartException(StartException.Kind.IDENTITY, String.valueOf(cause.getMessage())));
+        } else if (Calls.is(CallException.Kind.REFUSED, error)) {
+            finish(new StartException(
+                    StartException.Kind.IDENTITY,
+                    String.valueOf(Calls.cause(error).getMessage())));
         }
         if (agreed.size() >= needed) {
             finish(null);

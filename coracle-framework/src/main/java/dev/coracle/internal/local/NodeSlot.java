@@ -1,6 +1,7 @@
 package dev.coracle.internal.local;
 
 import dev.coracle.StopReason;
+import dev.coracle.internal.base.Replies;
 import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
@@ -44,10 +45,9 @@ public final class NodeSlot {
     public Failure notRunning() {
         StopReason reason = lifecycle.stopReason();
         return reason != null
-                ? new Failure(Failure.Kind.STOPPED, RawNode.NONE, "the node has stopped: " + reason.text())
-                : new Failure(
+                ? Replies.failure(Failure.Kind.STOPPED, "the node has stopped: " + reason.text())
+                : Replies.failure(
                         Failure.Kind.NO_LEADER,
-                        RawNode.NONE,
                         "the node waits for the other first members to confirm that its id is new");
     }
 

@@ -26,7 +26,6 @@ import dev.coracle.internal.status.LocalStatus;
 import dev.coracle.internal.status.StatusCall;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
-import dev.coracle.raft.RawNode;
 import dev.coracle.transport.grpc.CallHandler;
 import dev.coracle.transport.grpc.CallHandler.Responder;
 import java.nio.charset.StandardCharsets;
@@ -100,7 +99,7 @@ final class CallDispatcher implements CallHandler {
                     Identity identity = Identity.read(in);
                     worker.execute(() -> admission.confirm(identity, responder));
                 }
-                case CallKind.AWAIT_APPLIED -> awaitApplied(in.int64("index"), in.int64("leftNanos"), responder);
+                case CallKind.AWAIT_APPLIED -> awaitApplied(in.int64("index"), readDeadline(in), responder);
                 case CallKind.MEMBERS -> {
                     if (directory.member().dialect() == Dialect.NATIVE) {
                         ClusterIdentity cluster = new ClusterIdentity(
@@ -118,43 +117,38 @@ final class CallDispatcher implements CallHandler {
                                     responder,
                                     status -> worker.execute(
                                             () -> responder.answer(StatusCall.encode(localStatus.report(status))))));
-                case CallKind.SNAPSHOT -> {
-                    long leftNanos = in.int64("leftNanos");
-                    ByteReader.require(leftNanos > 0, "leftNanos", leftNanos + " must be greater than 0");
-                    snapshots.take(
-                            timing.nanoTime() + Math.min(leftNanos, TaskHandler.MAX_TIMEOUT_NANOS),
-                            orRefusal(
-                                    responder,
-                                    snapshot -> responder.answer(new ByteWriter()
-                                            .int64(snapshot.index())
-                                            // Distinguishes this reply from an older member's.
-                                            .bool(true)
-                                            .toByteArray())));
-                }
+                case CallKind.SNAPSHOT -> snapshot(readDeadline(in), responder);
                 case CallKind.BACKUP -> backups.handle(in, responder);
                 default -> tasks.handle(from, kind, in, responder);
             }
         } catch (CommandRefusedException e) {
-            responder.answer(
-                    TaskCodec.failure(new Failure(Failure.Kind.COMMAND_REFUSED, RawNode.NONE, e.getMessage())));
+            responder.answer(TaskCodec.failure(Replies.failure(Failure.Kind.COMMAND_REFUSED, e.getMessage())));
         } catch (MalformedException | IllegalArgumentException e) {
             responder.refuse("request of kind " + kind + ": " + e.getMessage());
         }
     }
 
-    private void awaitApplied(long index, long leftNanos, Responder responder) throws MalformedException {
-        ByteReader.require(leftNanos > 0, "leftNanos", leftNanos + " must be greater than 0");
-        node.readAt(index, timing.nanoTime() + Math.min(leftNanos, TaskHandler.MAX_TIMEOUT_NANOS), new Reply<>() {
-            @Override
-            public void done(Long applied) {
-                responder.answer(new byte[0]);
-            }
+    private void awaitApplied(long index, long deadlineNanos, Responder responder) {
+        node.readAt(
+                index,
+                deadlineNanos,
+                Replies.of(
+                        applied -> responder.answer(new byte[0]),
+                        failure -> responder.unknown(
+                                Ids.nameOf(node.id()) + " has not applied " + index + ": " + failure.text())));
+    }
 
-            @Override
-            public void failed(Failure failure) {
-                responder.unknown(Ids.nameOf(node.id()) + " has not applied " + index + ": " + failure.text());
-            }
-        });
+    private void snapshot(long deadlineNanos, Responder responder) {
+        snapshots.take(deadlineNanos, orRefusal(responder, snapshot -> {
+            // The flag distinguishes this reply from an older member's.
+            responder.answer(new ByteWriter().int64(snapshot.index()).bool(true).toByteArray());
+        }));
+    }
+
+    private long readDeadline(ByteReader in) throws MalformedException {
+        long leftNanos = in.int64("leftNanos");
+        ByteReader.require(leftNanos > 0, "leftNanos", leftNanos + " must be greater than 0");
+        return timing.nanoTime() + Math.min(leftNanos, TaskHandler.MAX_TIMEOUT_NANOS);
     }
 
     private static <T> Reply<T> orRefusal(Responder responder, Consumer<T> next) {

@@ -37,7 +37,6 @@ import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicLong;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -71,6 +70,10 @@ final class DirectorySetup {
         return settings.name(setting);
     }
 
+    private static StartException contradiction(String text) {
+        return new StartException(StartException.Kind.CONTRADICTION, text);
+    }
+
     /** Returns the directory's cluster file, which is first created if the member is new. */
     ClusterFile prepare(long deadlineNanos) throws StartException, StorageException {
         ClusterFile found = directory.file();
@@ -92,10 +95,8 @@ final class DirectorySetup {
             return found;
         }
         if (directory.isRestoring()) {
-            throw new StartException(
-                    StartException.Kind.CONTRADICTION,
-                    name("dataDirectory") + ": a restore into " + directory.path()
-                            + " did not finish. Repeat it, or give the node an empty directory");
+            throw contradiction(name("dataDirectory") + ": a restore into " + directory.path()
+                    + " did not finish. Repeat it, or give the node an empty directory");
         }
         if (settings.requireData) {
             throw new StartException(
@@ -135,10 +136,8 @@ final class DirectorySetup {
             }
         }
         if (conflict != null) {
-            throw new StartException(
-                    StartException.Kind.CONTRADICTION,
-                    conflict + ". The data directory " + directory.path()
-                            + " decides; correct the setting, or give the new" + " node a directory of its own");
+            throw contradiction(conflict + ". The data directory " + directory.path()
+                    + " decides; correct the setting, or give the new" + " node a directory of its own");
         }
     }
 
@@ -155,13 +154,11 @@ final class DirectorySetup {
         Map<String, byte[]> replies = callAll(settings.seedAddresses(), CallKind.IDENTIFY);
         replies.values().removeIf(reply -> belongsTo(settings.ignoreCluster, reply));
         if (!replies.isEmpty() && replies.values().stream().noneMatch(reply -> belongsTo(found.clusterId(), reply))) {
-            throw new StartException(
-                    StartException.Kind.CONTRADICTION,
-                    name(settings.mode instanceof Settings.Mode.Join ? "join" : "bootstrap") + ": "
-                            + String.join(", ", replies.keySet()) + " belongs to another cluster than "
-                            + Ids.nameOf(found.id()) + " in " + directory.path() + ", which is alone in its own. To"
-                            + " join that other cluster, start with an empty directory; to keep this one, do not"
-                            + " name the address");
+            throw contradiction(name(settings.mode instanceof Settings.Mode.Join ? "join" : "bootstrap") + ": "
+                    + String.join(", ", replies.keySet()) + " belongs to another cluster than "
+                    + Ids.nameOf(found.id()) + " in " + directory.path() + ", which is alone in its own. To"
+                    + " join that other cluster, start with an empty directory; to keep this one, do not"
+                    + " name the address");
         }
     }
 
@@ -192,7 +189,8 @@ final class DirectorySetup {
                 try {
                     replies.put(call.getKey(), call.getValue().join());
                 } catch (CompletionException e) {
-                    if (isRaftify(e)) {
+                    if (Calls.is(CallException.Kind.UNKNOWN_METHOD, e)) {
+                        // A raftify node listens there.
                         replies.put(call.getKey(), new byte[0]);
                     }
                 }
@@ -201,10 +199,6 @@ final class DirectorySetup {
             throw new StartException(StartException.Kind.UNREACHABLE, String.valueOf(e.getMessage()), e);
         }
         return replies;
-    }
-
-    private static boolean isRaftify(CompletionException error) {
-        return error.getCause() instanceof CallException call && call.kind() == CallException.Kind.UNKNOWN_METHOD;
     }
 
     private ClusterFile newMember(long deadlineNanos) throws StartException {
@@ -248,10 +242,8 @@ final class DirectorySetup {
     private ClusterFile join(List<String> addresses, long incarnation, long deadlineNanos) throws StartException {
         Dialect detected = dialectOf(addresses, deadlineNanos);
         if (settings.dialect != null && settings.dialect != detected) {
-            throw new StartException(
-                    StartException.Kind.CONTRADICTION,
-                    name("dialect") + ": " + ClusterFile.dialectText(settings.dialect) + " is not what " + addresses
-                            + " speak, " + ClusterFile.dialectText(detected));
+            throw contradiction(name("dialect") + ": " + ClusterFile.dialectText(settings.dialect) + " is not what "
+                    + addresses + " speak, " + ClusterFile.dialectText(detected));
         }
         if (detected == Dialect.RAFT_RS) {
             try (Caller caller = world.networks().caller(settings.channelCredentials)) {
@@ -268,10 +260,8 @@ final class DirectorySetup {
     private void requireOtherAddress(List<String> addresses) throws StartException {
         String ownAddress = ownAddress();
         if (addresses.stream().allMatch(ownAddress::equals)) {
-            throw new StartException(
-                    StartException.Kind.CONTRADICTION,
-                    name("join") + ": " + ownAddress
-                            + " is this node's own address; it must be that of a member of the cluster");
+            throw contradiction(name("join") + ": " + ownAddress
+                    + " is this node's own address; it must be that of a member of the cluster");
         }
     }
 
@@ -315,8 +305,7 @@ final class DirectorySetup {
                 return member;
             }
         }
-        throw new StartException(
-                StartException.Kind.CONTRADICTION,
+        throw contradiction(
                 settings.id == 0
                         ? name("members") + ": none has the address " + ownAddress
                                 + " of this node; correct it, or select one with " + name("id")
@@ -404,23 +393,11 @@ final class DirectorySetup {
     }
 
     private Ticket ticket(List<String> addresses, long incarnation, long deadlineNanos) throws StartException {
-        String ownAddress = ownAddress();
+        ReserveIdTask task = new ReserveIdTask(settings.clusterName, ownAddress(), incarnation);
         try (Caller caller = world.networks().caller(settings.channelCredentials)) {
-            CompletableFuture<Ticket> ticket = RelayedRequest.begin(
-                    caller,
-                    worker,
-                    world.clock(),
-                    addresses,
-                    new ReserveIdTask(settings.clusterName, ownAddress, incarnation),
-                    deadlineNanos);
-            Waits.duringStart(world.threads(), ticket, stopped);
-            return ticket.join();
-        } catch (CompletionException e) {
-            @Nullable Throwable cause = e.getCause();
-            if (cause instanceof StartException refused) {
-                throw refused;
-            }
-            throw new IllegalStateException("no ticket", cause);
+            CompletableFuture<Ticket> ticket =
+                    new RelayedRequest<>(caller, worker, world.clock(), addresses, task, deadlineNanos).begin();
+            return Waits.forTicket(world.threads(), ticket, stopped);
         }
     }
 }

@@ -36,6 +36,7 @@ import dev.coracle.internal.membership.Promotion;
 import dev.coracle.internal.raftify.AddressDiscovery;
 import dev.coracle.internal.raftify.RaftifyFormat;
 import dev.coracle.internal.raftify.RaftifyForwarder;
+import dev.coracle.internal.raftify.RaftifyLeader;
 import dev.coracle.internal.raftify.RaftifyLeaderRules;
 import dev.coracle.internal.raftify.RaftifyMembership;
 import dev.coracle.internal.raftify.RaftifyService;
@@ -149,9 +150,7 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
         contacts = new Contacts(node, replica, directory, hints, network, worker, timing);
         view = new MemberView(node, replica, directory, contacts);
 
-        RaftifyForwarder forwarder = raftify == null
-                ? null
-                : new RaftifyForwarder(node, replica, directory, contacts, raftify, network, timer, timing);
+        RaftifyForwarder forwarder = raftify == null ? null : newForwarder(raftify);
         leaderRules = raftify == null ? new NativeLeaderRules() : new RaftifyLeaderRules();
         route = new MemberRoute(
                 node, this::context, forwarder == null ? ForeignLeaders.NONE : forwarder, timer, timing);
@@ -207,25 +206,22 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
     }
 
     private MembershipProtocol nativeProtocol() {
+        List<String> seeds = settings.seedAddresses();
+        Announcer announcer = new Announcer(node, replica, directory, view, route, network, worker, timing);
         return new NativeMembership(
                 replica,
                 directory,
-                new Announcer(node, replica, directory, view, route, network, worker, timing),
+                announcer,
                 newPromotion(0),
-                new LeaderSearch(
-                        node,
-                        replica,
-                        directory,
-                        contacts,
-                        view,
-                        departure,
-                        network,
-                        worker,
-                        timing,
-                        settings.seedAddresses()),
-                new MovedMemberSearch(node, replica, contacts, route, worker, timing, settings.seedAddresses()),
+                new LeaderSearch(node, replica, directory, contacts, view, departure, announcer, worker, timing, seeds),
+                new MovedMemberSearch(node, replica, contacts, route, worker, timing, seeds),
                 departure,
                 settings.learner);
+    }
+
+    private RaftifyForwarder newForwarder(RaftifyFormat format) {
+        return new RaftifyForwarder((id, address) -> new RaftifyLeader(
+                node, replica, directory, contacts, timer, timing, format, id, network.raftService(address)));
     }
 
     private MembershipProtocol raftifyProtocol(RaftifyFormat format, RaftifyForwarder forwarder) {

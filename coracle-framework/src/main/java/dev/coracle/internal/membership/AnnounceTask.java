@@ -74,7 +74,7 @@ public record AnnounceTask(long id, String address, long incarnation) implements
             reply.done(Done.DONE);
         } else {
             byte[] command = new Envelope.RecordMember(id, address, incarnation).encode();
-            local.node().propose(command, deadlineNanos, Replies.onDone(reply, nothing -> reply.done(Done.DONE)));
+            local.node().propose(command, deadlineNanos, Replies.withoutResult(reply));
         }
     }
 }

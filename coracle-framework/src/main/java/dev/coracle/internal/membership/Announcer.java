@@ -5,6 +5,7 @@ import dev.coracle.World;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.local.MemberView;
@@ -16,7 +17,6 @@ import dev.coracle.internal.request.Route;
 import dev.coracle.internal.settings.Timing;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Replica;
-import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -74,18 +74,8 @@ public final class Announcer {
         LeaderTask<Done> task = new AnnounceTask(node.id(), own.address(), own.incarnation());
         List<String> others = view.otherAddresses();
         if (node.leader() == node.id() || others.isEmpty()) {
-            new Attempt<>(route, task, deadlineNanos, new Reply<>() {
-                        @Override
-                        public void done(Done done) {
-                            onCompleted(own, null);
-                        }
-
-                        @Override
-                        public void failed(Failure failure) {
-                            onCompleted(own, failure.text());
-                        }
-                    })
-                    .begin();
+            Reply<Done> reply = Replies.of(done -> onCompleted(own, null), failure -> onCompleted(own, failure.text()));
+            new Attempt<>(route, task, deadlineNanos, reply).begin();
         } else {
             // Relay through other members: a member that the leader cannot reach does not know the leader.
             var unused = relay(task, others, deadlineNanos)
@@ -109,6 +99,6 @@ public final class Announcer {
 
     /** Sends a task to the leader through other members. */
     CompletableFuture<Done> relay(LeaderTask<Done> task, List<String> addresses, long deadlineNanos) {
-        return RelayedRequest.begin(caller, worker, timing.clock(), addresses, task, deadlineNanos);
+        return new RelayedRequest<>(caller, worker, timing.clock(), addresses, task, deadlineNanos).begin();
     }
 }

@@ -176,16 +176,11 @@ public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> c
 
     @Override
     public void writeResult(List<Long> result, ByteWriter out) {
-        out.int32(result.size());
-        result.forEach(out::int64);
+        out.ids(result);
     }
 
     @Override
     public List<Long> readResult(ByteReader in) throws MalformedException {
-        List<Long> ids = new ArrayList<>();
-        for (int i = in.count("ids", 8); i > 0; i--) {
-            ids.add(in.int64("id"));
-        }
-        return List.copyOf(ids);
+        return in.ids("ids");
     }
 }

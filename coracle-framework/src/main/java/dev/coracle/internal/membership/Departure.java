@@ -4,6 +4,7 @@ import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.local.Lifecycle;
@@ -14,7 +15,6 @@ import dev.coracle.internal.settings.Timing;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.node.StorageException;
-import dev.coracle.raft.RawNode;
 import java.util.concurrent.CompletableFuture;
 
 /** Stops a member that leaves its cluster, or learns that it was removed. */
@@ -87,10 +87,8 @@ public final class Departure {
             if (inTime) {
                 reply.done(Done.DONE);
             } else {
-                reply.failed(new Failure(
-                        Failure.Kind.TIMED_OUT,
-                        RawNode.NONE,
-                        Ids.nameOf(id) + " was removed, but has not stopped yet"));
+                reply.failed(Replies.failure(
+                        Failure.Kind.TIMED_OUT, Ids.nameOf(id) + " was removed, but has not stopped yet"));
             }
         });
     }

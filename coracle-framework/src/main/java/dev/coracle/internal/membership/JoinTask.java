@@ -11,6 +11,7 @@ import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.request.TaskContext;
 import dev.coracle.internal.request.VoidTask;
 import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.rpc.Identity;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Membership;
@@ -24,7 +25,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -84,7 +84,7 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
         MemberTable table = members.table();
         MemberTable.Details known = table.member(id);
         if (known != null) {
-            updateMember(known, local, deadlineNanos, reply);
+            new AnnounceTask(id, address, incarnation).updateMember(known, local, deadlineNanos, reply);
         } else if (table.removed().contains(id)) {
             reply.failed(Replies.refused(Ids.nameOf(id) + " was removed from the cluster; empty its directory,"
                     + " or set it aside, and let it join as a new node"));
@@ -96,19 +96,14 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
         return false;
     }
 
-    /** Handles a node that is already a member, possibly at another address. */
-    private void updateMember(MemberTable.Details known, TaskContext local, long deadlineNanos, Reply<Done> reply) {
-        new AnnounceTask(id, address, incarnation).updateMember(known, local, deadlineNanos, reply);
-    }
-
     /**
      * Calls the node before adding it, to verify that it is reachable and owns the address, which may have been another
      * member's. Nodes of older versions do not request promotion, so they are added as voters directly.
      */
     private void identify(TaskContext local, long deadlineNanos, Reply<Done> reply) {
-        var unused = call(CallKind.IDENTIFY_JOINER, local).whenComplete((response, error) -> {
-            if (TaskContext.kindOf(error) == CallException.Kind.REFUSED) {
-                var unusedToo = call(CallKind.IDENTIFY, local)
+        var unused = call(CallKind.IDENTIFY_JOINER, local, IDENTIFY_ATTEMPTS).whenComplete((response, error) -> {
+            if (Calls.is(CallException.Kind.REFUSED, error)) {
+                var unusedToo = call(CallKind.IDENTIFY, local, IDENTIFY_ATTEMPTS)
                         .whenComplete((legacyResponse, legacyError) -> onIdentified(
                                 () -> new Joiner(Identity.read(new ByteReader(legacyResponse)), 0, true),
                                 legacyError,
@@ -128,16 +123,11 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
         });
     }
 
-    private CompletableFuture<byte[]> call(int kind, TaskContext local) {
-        return call(kind, local, IDENTIFY_ATTEMPTS);
-    }
-
     private CompletableFuture<byte[]> call(int kind, TaskContext local, int attempts) {
         return local.call(address, kind, new byte[0], IDENTIFY_TIMEOUT)
-                .exceptionallyCompose(
-                        error -> attempts > 1 && TaskContext.kindOf(error) == CallException.Kind.UNREACHABLE
-                                ? call(kind, local, attempts - 1)
-                                : CompletableFuture.failedFuture(error));
+                .exceptionallyCompose(error -> attempts > 1 && Calls.is(CallException.Kind.UNREACHABLE, error)
+                        ? call(kind, local, attempts - 1)
+                        : CompletableFuture.failedFuture(error));
     }
 
     /** Decodes the joining node's response. */
@@ -156,7 +146,7 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
         String refusal;
         try {
             if (error != null) {
-                refusal = "it does not answer the leader: " + text(error);
+                refusal = "it does not answer the leader: " + Calls.cause(error).getMessage();
             } else {
                 joiner = response.read();
                 refusal = refusal(joiner.identity());
@@ -166,8 +156,8 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
         }
         if (joiner == null || refusal != null) {
             String text = "address: " + address + ": " + refusal;
-            CallException.Kind kind = TaskContext.kindOf(error);
-            boolean busy = kind == CallException.Kind.DEADLINE || kind == CallException.Kind.OVERLOADED;
+            boolean busy =
+                    Calls.is(CallException.Kind.DEADLINE, error) || Calls.is(CallException.Kind.OVERLOADED, error);
             reply.failed(busy ? MajorityCheck.retryable(text) : Replies.refused(text));
             return;
         }
@@ -178,11 +168,6 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
                 add(found, type, members, local, deadlineNanos, reply);
             }
         });
-    }
-
-    private static @Nullable String text(Throwable error) {
-        Throwable cause = error instanceof CompletionException ? error.getCause() : error;
-        return cause == null ? error.toString() : cause.getMessage();
     }
 
     private @Nullable String refusal(Identity found) {

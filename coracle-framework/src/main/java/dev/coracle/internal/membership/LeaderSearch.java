@@ -1,6 +1,5 @@
 package dev.coracle.internal.membership;
 
-import dev.coracle.Caller;
 import dev.coracle.World;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Logging;
@@ -9,7 +8,6 @@ import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.local.Contacts;
 import dev.coracle.internal.local.MemberView;
 import dev.coracle.internal.local.NodeSlot;
-import dev.coracle.internal.request.RelayedRequest;
 import dev.coracle.internal.rpc.StaggeredCalls;
 import dev.coracle.internal.settings.Timing;
 import dev.coracle.internal.state.Replica;
@@ -50,7 +48,7 @@ public final class LeaderSearch {
     private final Contacts contacts;
     private final MemberView view;
     private final Departure departure;
-    private final Caller caller;
+    private final Announcer announcer;
     private final World.Worker worker;
     private final Timing timing;
 
@@ -74,7 +72,7 @@ public final class LeaderSearch {
             Contacts contacts,
             MemberView view,
             Departure departure,
-            Caller caller,
+            Announcer announcer,
             World.Worker worker,
             Timing timing,
             List<String> configuredAddresses) {
@@ -84,7 +82,7 @@ public final class LeaderSearch {
         this.contacts = contacts;
         this.view = view;
         this.departure = departure;
-        this.caller = caller;
+        this.announcer = announcer;
         this.worker = worker;
         this.timing = timing;
         this.configuredAddresses = configuredAddresses;
@@ -148,13 +146,9 @@ public final class LeaderSearch {
                 && node.leader() == RawNode.NONE
                 && announcing.compareAndSet(false, true)) {
             ClusterFile file = directory.member();
-            var unused = RelayedRequest.begin(
-                            caller,
-                            worker,
-                            timing.clock(),
-                            reachable,
-                            new AnnounceTask(file.id(), file.address(), file.incarnation()),
-                            timing.requestDeadlineNanos())
+            AnnounceTask task = new AnnounceTask(file.id(), file.address(), file.incarnation());
+            var unused = announcer
+                    .relay(task, reachable, timing.requestDeadlineNanos())
                     .whenComplete((done, failure) -> onAnnounced(failure));
         }
         return known;

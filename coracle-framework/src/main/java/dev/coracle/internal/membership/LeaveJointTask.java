@@ -31,11 +31,7 @@ public record LeaveJointTask() implements VoidTask {
     public void perform(TaskContext local, long deadlineNanos, Reply<Done> reply) {
         local.withMembership(deadlineNanos, reply, members -> {
             if (members.configuration().isJoint()) {
-                local.node()
-                        .changeConfiguration(
-                                ConfChangeV2.LEAVE_JOINT,
-                                deadlineNanos,
-                                Replies.onDone(reply, configuration -> reply.done(Done.DONE)));
+                local.node().changeConfiguration(ConfChangeV2.LEAVE_JOINT, deadlineNanos, Replies.withoutResult(reply));
             } else {
                 reply.failed(Replies.refused("the configuration is not joint"));
             }

@@ -2,7 +2,6 @@ package dev.coracle.internal.membership;
 
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Replies;
-import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.local.Contacts;
 import dev.coracle.internal.request.TaskContext;
 import dev.coracle.internal.rpc.CallKind;
@@ -96,7 +95,7 @@ final class MajorityCheck {
 
     /** A refusal that members retry until the caller's deadline. */
     static Failure retryable(String text) {
-        return new Failure(Failure.Kind.CHANGE_PENDING, RawNode.NONE, text);
+        return Replies.failure(Failure.Kind.CHANGE_PENDING, text);
     }
 
     void begin() {
@@ -214,7 +213,7 @@ final class MajorityCheck {
         if (address == null || leftNanos <= 0 || !asked.add(voter)) {
             return;
         }
-        byte[] request = new ByteWriter().int64(index).int64(leftNanos).toByteArray();
+        byte[] request = Calls.awaitAppliedRequest(index, leftNanos);
         var unused = local.call(address, CallKind.AWAIT_APPLIED, request, Duration.ofNanos(leftNanos))
                 .whenComplete((response, error) -> {
                     // The first release and raftify refuse this call. For them, storing the barrier is enough.
@@ -276,7 +275,7 @@ final class MajorityCheck {
      */
     private void refuse(String text) {
         boolean last = deadlineNanos - local.clock().nanoTime() < maxWaitNanos / 2;
-        reply.failed(last ? new Failure(Failure.Kind.REFUSED_TRANSFER, RawNode.NONE, text) : retryable(text));
+        reply.failed(last ? Replies.failure(Failure.Kind.REFUSED_TRANSFER, text) : retryable(text));
     }
 
     private void fail(Failure failure) {

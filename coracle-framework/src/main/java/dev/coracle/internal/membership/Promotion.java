@@ -4,6 +4,7 @@ import dev.coracle.World;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.local.Contacts;
 import dev.coracle.internal.local.Lifecycle;
@@ -115,17 +116,7 @@ public final class Promotion {
         }
         if (requestPending.compareAndSet(false, true)) {
             // A linearizable read completes once this member has applied everything that the leader had committed.
-            running.read(timing.requestDeadlineNanos(), new Reply<>() {
-                @Override
-                public void done(Long index) {
-                    request();
-                }
-
-                @Override
-                public void failed(Failure failure) {
-                    retryLater(failure);
-                }
-            });
+            running.read(timing.requestDeadlineNanos(), Replies.of(index -> request(), this::retryLater));
         }
     }
 
@@ -133,18 +124,8 @@ public final class Promotion {
         LeaderTask<List<Long>> task = new ChangeMembersTask(
                 List.of(directory.member().address()),
                 List.of(new ConfChangeSingle(ConfChangeType.ADD_NODE, node.id())));
-        new Attempt<>(route, task, timing.requestDeadlineNanos(), new Reply<>() {
-                    @Override
-                    public void done(List<Long> ids) {
-                        requestPending.set(false);
-                    }
-
-                    @Override
-                    public void failed(Failure failure) {
-                        retryLater(failure);
-                    }
-                })
-                .begin();
+        Reply<List<Long>> reply = Replies.of(ids -> requestPending.set(false), this::retryLater);
+        new Attempt<>(route, task, timing.requestDeadlineNanos(), reply).begin();
     }
 
     private void retryLater(Failure failure) {

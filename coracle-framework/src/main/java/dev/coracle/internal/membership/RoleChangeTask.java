@@ -18,7 +18,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.SortedSet;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,41 +32,24 @@ public record RoleChangeTask(
     /** The voters and learners of a configuration that is not joint. */
     public record Expected(SortedSet<Long> voters, SortedSet<Long> learners) {
         public static Expected of(Collection<Member> members) {
-            SortedSet<Long> voters = sorted(List.of());
-            SortedSet<Long> learners = sorted(List.of());
+            SortedSet<Long> voters = Ids.sorted(List.of());
+            SortedSet<Long> learners = Ids.sorted(List.of());
             members.forEach(member -> (member.role() == Member.Role.LEARNER ? learners : voters).add(member.id()));
             return new Expected(voters, learners);
         }
 
-        private static SortedSet<Long> sorted(Collection<Long> ids) {
-            SortedSet<Long> sorted = new TreeSet<>(Long::compareUnsigned);
-            sorted.addAll(ids);
-            return sorted;
-        }
-
         private boolean isMetBy(ConfState configuration) {
             return !configuration.isJoint()
-                    && voters.equals(sorted(configuration.voters()))
-                    && learners.equals(sorted(configuration.learners()));
+                    && voters.equals(Ids.sorted(configuration.voters()))
+                    && learners.equals(Ids.sorted(configuration.learners()));
         }
 
         private void write(ByteWriter out) {
-            for (SortedSet<Long> ids : List.of(voters, learners)) {
-                out.int32(ids.size());
-                ids.forEach(out::int64);
-            }
+            out.ids(voters).ids(learners);
         }
 
         private static Expected read(ByteReader in) throws MalformedException {
-            return new Expected(ids(in), ids(in));
-        }
-
-        private static SortedSet<Long> ids(ByteReader in) throws MalformedException {
-            SortedSet<Long> ids = sorted(List.of());
-            for (int i = in.count("ids", 8); i > 0; i--) {
-                ids.add(in.int64("id"));
-            }
-            return ids;
+            return new Expected(Ids.sorted(in.ids("ids")), Ids.sorted(in.ids("ids")));
         }
     }
 

@@ -37,9 +37,7 @@ public record TransferTask(long target) implements VoidTask {
     public void perform(TaskContext local, long deadlineNanos, Reply<Done> reply) {
         local.withMembership(deadlineNanos, reply, members -> {
             if (members.configuration().voters().contains(target)) {
-                local.node()
-                        .transferLeadership(
-                                target, deadlineNanos, Replies.onDone(reply, leader -> reply.done(Done.DONE)));
+                local.node().transferLeadership(target, deadlineNanos, Replies.withoutResult(reply));
             } else {
                 reply.failed(Replies.refused("id: " + Long.toUnsignedString(target) + " is no voter"));
             }

@@ -1,11 +1,11 @@
 package dev.coracle.internal.membership;
 
+import dev.coracle.internal.base.Ids;
 import dev.coracle.raft.ConfChangeSingle;
 import dev.coracle.raft.ConfState;
 import java.util.Collection;
 import java.util.List;
 import java.util.SortedSet;
-import java.util.TreeSet;
 
 /**
  * The effect of a membership change on the voters.
@@ -15,8 +15,7 @@ import java.util.TreeSet;
  */
 record VoterChange(ConfState before, List<Long> voters) {
     static VoterChange of(ConfState before, List<ConfChangeSingle> changes) {
-        SortedSet<Long> voters = new TreeSet<>(Long::compareUnsigned);
-        voters.addAll(before.voters());
+        SortedSet<Long> voters = Ids.sorted(before.voters());
         for (ConfChangeSingle change : changes) {
             switch (change.type()) {
                 case ADD_NODE -> voters.add(change.nodeId());

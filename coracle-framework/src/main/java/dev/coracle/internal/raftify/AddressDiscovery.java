@@ -61,13 +61,8 @@ public final class AddressDiscovery {
         if (node.hasStopped() || others.isEmpty() || !lacksAddresses() || !querying.compareAndSet(false, true)) {
             return;
         }
-        var unused = RaftifyRounds.requestId(
-                        network,
-                        worker,
-                        timing.clock(),
-                        others,
-                        directory.member().address(),
-                        timing.requestDeadlineNanos())
+        var unused = new RaftifyRounds(network, worker, timing.clock())
+                .requestId(others, directory.member().address(), timing.requestDeadlineNanos())
                 .whenComplete((response, error) -> {
                     querying.set(false);
                     try {

@@ -25,7 +25,6 @@ import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.RequestTimer;
 import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.settings.Timing;
-import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.state.Replica;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -43,7 +42,6 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -56,7 +54,7 @@ import org.jspecify.annotations.Nullable;
  * matches its result to the request. raftify's {@code Propose} call is unsuitable: it uses a sequence number that the
  * leader does not reveal, and it crashes the leader during a leadership transfer.
  */
-final class RaftifyLeader {
+public final class RaftifyLeader {
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     /** The delay before a transfer is requested again. raft-rs abandons a transfer after an election timeout. */
@@ -72,7 +70,7 @@ final class RaftifyLeader {
     private final long id;
     private final RaftServiceClient client;
 
-    RaftifyLeader(
+    public RaftifyLeader(
             NodeSlot node,
             Replica<?, ?> replica,
             DataDirectory directory,
@@ -187,7 +185,7 @@ final class RaftifyLeader {
                 reply.failed(failure);
             } else {
                 awaitMembers(
-                        members -> isApplied(members.configuration(), changes),
+                        members -> isApplied(members, changes),
                         "the change",
                         deadlineNanos,
                         reply,
@@ -238,18 +236,13 @@ final class RaftifyLeader {
             List<Long> others = new ArrayList<>(configuration.voters());
             others.remove(member);
             long successor = others.contains(node.id()) ? node.id() : others.get(0);
-            transfer(successor, deadlineNanos, new Reply<>() {
-                @Override
-                public void done(Done done) {
-                    reply.failed(new Failure(
-                            Failure.Kind.NOT_LEADER, successor, Ids.nameOf(id) + " is no longer the leader"));
-                }
-
-                @Override
-                public void failed(Failure failure) {
-                    reply.failed(new Failure(Failure.Kind.TRANSFERRING, id, failure.text()));
-                }
-            });
+            transfer(
+                    successor,
+                    deadlineNanos,
+                    Replies.of(
+                            done -> reply.failed(new Failure(
+                                    Failure.Kind.NOT_LEADER, successor, Ids.nameOf(id) + " is no longer the leader")),
+                            failure -> reply.failed(new Failure(Failure.Kind.TRANSFERRING, id, failure.text()))));
         } else {
             String address = contacts.addressOf(member);
             List<ConfChangeSingle> changes = List.of(new ConfChangeSingle(ConfChangeType.REMOVE_NODE, member));
@@ -263,7 +256,7 @@ final class RaftifyLeader {
                     reply.done(Done.DONE);
                 } else {
                     awaitMembers(
-                            members -> !members.configuration().contains(member),
+                            members -> !members.contains(member),
                             "the removal",
                             deadlineNanos,
                             reply,
@@ -282,7 +275,7 @@ final class RaftifyLeader {
                 client.leaveJoint(timeLeft(deadlineNanos)),
                 reply,
                 response -> awaitMembers(
-                        members -> !members.configuration().isJoint(),
+                        members -> !members.isJoint(),
                         "the end of the joint configuration",
                         deadlineNanos,
                         reply,
@@ -346,19 +339,14 @@ final class RaftifyLeader {
     }
 
     /** Runs {@code next} once the condition holds. Fails the reply at the deadline, or if the node stops. */
-    private void await(
-            BooleanSupplier condition, String description, long deadlineNanos, Reply<?> reply, Runnable next) {
-        if (condition.getAsBoolean()) {
+    private void awaitMembers(
+            Predicate<ConfState> condition, String description, long deadlineNanos, Reply<?> reply, Runnable next) {
+        if (condition.test(replica.membership().configuration())) {
             next.run();
         } else if (node.hasStopped() || timing.nanoTime() - deadlineNanos >= 0) {
             reply.failed(new Failure(Failure.Kind.UNKNOWN, id, description + " is not in the local log yet"));
         } else {
-            timer.schedule(() -> await(condition, description, deadlineNanos, reply, next), POLL_NANOS);
+            timer.schedule(() -> awaitMembers(condition, description, deadlineNanos, reply, next), POLL_NANOS);
         }
-    }
-
-    private void awaitMembers(
-            Predicate<Membership> condition, String description, long deadlineNanos, Reply<?> reply, Runnable next) {
-        await(() -> condition.test(replica.membership()), description, deadlineNanos, reply, next);
     }
 }

@@ -6,6 +6,7 @@ import dev.coracle.internal.local.Contacts;
 import dev.coracle.internal.request.LeaderRules;
 import dev.coracle.internal.request.TaskContext;
 import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Reply;
@@ -79,6 +80,6 @@ public final class RaftifyLeaderRules implements LeaderRules {
     public CompletableFuture<Boolean> storesOnlyAfterJoining(TaskContext local, long joiner) {
         String address = String.valueOf(local.contacts().addressOf(joiner));
         return local.call(address, CallKind.IDENTIFY, new byte[0], Contacts.TIMEOUT)
-                .handle((response, error) -> TaskContext.kindOf(error) == CallException.Kind.UNKNOWN_METHOD);
+                .handle((response, error) -> Calls.is(CallException.Kind.UNKNOWN_METHOD, error));
     }
 }

@@ -118,7 +118,8 @@ public final class RaftifyMembership implements MembershipProtocol {
     public CompletableFuture<Done> join(ClusterFile file, List<String> addresses, long deadlineNanos)
             throws StorageException {
         directory.setAwaitsVote(true);
-        return RaftifyRounds.add(caller, worker, timing.clock(), addresses, file.id(), file.address(), deadlineNanos)
+        return new RaftifyRounds(caller, worker, timing.clock())
+                .add(addresses, file.id(), file.address(), deadlineNanos)
                 .thenApply(added -> Done.DONE);
     }
 

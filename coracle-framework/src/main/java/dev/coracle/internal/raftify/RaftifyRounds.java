@@ -10,6 +10,7 @@ import dev.coracle.codec.raftify.ChangeConfigResultType;
 import dev.coracle.codec.raftify.RequestIdArgs;
 import dev.coracle.codec.raftify.RequestIdResponse;
 import dev.coracle.codec.raftify.ResultCode;
+import dev.coracle.internal.rpc.Calls;
 import dev.coracle.node.Clock;
 import dev.coracle.raft.ConfChangeSingle;
 import dev.coracle.raft.ConfChangeType;
@@ -17,7 +18,6 @@ import dev.coracle.transport.grpc.RaftServiceClient;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Unlike {@code StaggeredCalls}, it waits for each call to end: all calls reach the same leader, where two requests
  * for the same change would compete.
  */
-final class RaftifyRounds<A> {
+final class RaftifyRounds {
     /** Calls one node. */
     interface Request<A> {
         CompletableFuture<A> send(RaftServiceClient client, Duration timeout);
@@ -58,45 +58,16 @@ final class RaftifyRounds<A> {
     private final Caller caller;
     private final World.Worker worker;
     private final Clock clock;
-    private final List<String> addresses;
-    private final Request<A> request;
-    private final Validator<A> validator;
-    private final long deadlineNanos;
-    private final CompletableFuture<A> future = new CompletableFuture<>();
-    /** Whether any member has responded. Its error is more useful than later failures to reach others. */
-    private boolean anyResponse;
 
-    private String lastError = "no request was sent";
-
-    private RaftifyRounds(
-            Caller caller,
-            World.Worker worker,
-            Clock clock,
-            List<String> addresses,
-            Request<A> request,
-            Validator<A> validator,
-            long deadlineNanos) {
+    RaftifyRounds(Caller caller, World.Worker worker, Clock clock) {
         this.caller = caller;
         this.worker = worker;
         this.clock = clock;
-        this.addresses = addresses;
-        this.request = request;
-        this.validator = validator;
-        this.deadlineNanos = deadlineNanos;
     }
 
     /** Requests an id and the member list. The future fails with a {@link StartException}. */
-    static CompletableFuture<RequestIdResponse> requestId(
-            Caller caller,
-            World.Worker worker,
-            Clock clock,
-            List<String> addresses,
-            String ownAddress,
-            long deadlineNanos) {
-        return new RaftifyRounds<RequestIdResponse>(
-                        caller,
-                        worker,
-                        clock,
+    CompletableFuture<RequestIdResponse> requestId(List<String> addresses, String ownAddress, long deadlineNanos) {
+        return new Rounds<RequestIdResponse>(
                         addresses,
                         (client, timeout) -> client.requestId(new RequestIdArgs(ownAddress), timeout),
                         RaftifyRounds::error,
@@ -117,20 +88,11 @@ final class RaftifyRounds<A> {
     }
 
     /** Requests that a node be added as a voter. The future fails with a {@link StartException}. */
-    static CompletableFuture<ChangeConfigResponse> add(
-            Caller caller,
-            World.Worker worker,
-            Clock clock,
-            List<String> addresses,
-            long id,
-            String ownAddress,
-            long deadlineNanos) {
+    CompletableFuture<ChangeConfigResponse> add(
+            List<String> addresses, long id, String ownAddress, long deadlineNanos) {
         ChangeConfigArgs args =
                 new ChangeConfigArgs(List.of(ownAddress), List.of(new ConfChangeSingle(ConfChangeType.ADD_NODE, id)));
-        return new RaftifyRounds<ChangeConfigResponse>(
-                        caller,
-                        worker,
-                        clock,
+        return new Rounds<ChangeConfigResponse>(
                         addresses,
                         (client, timeout) -> client.changeConfig(args, timeout),
                         response -> {
@@ -146,59 +108,80 @@ final class RaftifyRounds<A> {
                 .begin();
     }
 
-    private CompletableFuture<A> begin() {
-        worker.execute(() -> send(0));
-        return future;
-    }
+    /** The progress of one request. */
+    private final class Rounds<A> {
+        private final List<String> addresses;
+        private final Request<A> request;
+        private final Validator<A> validator;
+        private final long deadlineNanos;
+        private final CompletableFuture<A> future = new CompletableFuture<>();
+        /** Whether any member has responded. Its error is more useful than later failures to reach others. */
+        private boolean anyResponse;
 
-    private void send(int position) {
-        long leftNanos = deadlineNanos - clock.nanoTime();
-        if (future.isDone()) {
-            return;
-        }
-        if (leftNanos <= 0) {
-            future.completeExceptionally(new StartException(
-                    StartException.Kind.UNREACHABLE,
-                    "none of the members " + addresses + " could pass the request on to a leader in time: "
-                            + lastError));
-        } else if (position == addresses.size()) {
-            worker.schedule(() -> send(0), RETRY_DELAY_NANOS);
-        } else {
-            String address = addresses.get(position);
-            try {
-                var unused = request.send(
-                                caller.raftService(address), Duration.ofNanos(Math.min(leftNanos, CALL_TIMEOUT_NANOS)))
-                        .whenComplete((response, error) -> worker.execute(() -> onResponse(response, error, position)));
-            } catch (IllegalArgumentException e) {
-                lastError = address + ": " + e.getMessage();
-                send(position + 1);
-            }
-        }
-    }
+        private String lastError = "no request was sent";
 
-    private void onResponse(@Nullable A response, @Nullable Throwable error, int position) {
-        String address = addresses.get(position);
-        if (response == null) {
-            Throwable cause =
-                    error instanceof CompletionException && error.getCause() != null ? error.getCause() : error;
-            if (!anyResponse) {
-                lastError = cause == null ? address + ": no answer" : String.valueOf(cause.getMessage());
-            }
-            send(position + 1);
-            return;
+        Rounds(List<String> addresses, Request<A> request, Validator<A> validator, long deadlineNanos) {
+            this.addresses = addresses;
+            this.request = request;
+            this.validator = validator;
+            this.deadlineNanos = deadlineNanos;
         }
-        try {
-            String reason = validator.error(response);
-            if (reason == null) {
-                future.complete(response);
+
+        CompletableFuture<A> begin() {
+            worker.execute(() -> send(0));
+            return future;
+        }
+
+        private void send(int position) {
+            long leftNanos = deadlineNanos - clock.nanoTime();
+            if (future.isDone()) {
                 return;
             }
-            anyResponse = true;
-            lastError = address + ": " + reason;
-            send(position + 1);
-        } catch (RejectedException e) {
-            future.completeExceptionally(
-                    new StartException(StartException.Kind.REFUSED, address + ": " + e.getMessage()));
+            if (leftNanos <= 0) {
+                future.completeExceptionally(new StartException(
+                        StartException.Kind.UNREACHABLE,
+                        "none of the members " + addresses + " could pass the request on to a leader in time: "
+                                + lastError));
+            } else if (position == addresses.size()) {
+                worker.schedule(() -> send(0), RETRY_DELAY_NANOS);
+            } else {
+                String address = addresses.get(position);
+                try {
+                    var unused = request.send(
+                                    caller.raftService(address),
+                                    Duration.ofNanos(Math.min(leftNanos, CALL_TIMEOUT_NANOS)))
+                            .whenComplete(
+                                    (response, error) -> worker.execute(() -> onResponse(response, error, position)));
+                } catch (IllegalArgumentException e) {
+                    lastError = address + ": " + e.getMessage();
+                    send(position + 1);
+                }
+            }
+        }
+
+        private void onResponse(@Nullable A response, @Nullable Throwable error, int position) {
+            String address = addresses.get(position);
+            if (response == null) {
+                Throwable cause = error == null ? null : Calls.cause(error);
+                if (!anyResponse) {
+                    lastError = cause == null ? address + ": no answer" : String.valueOf(cause.getMessage());
+                }
+                send(position + 1);
+                return;
+            }
+            try {
+                String reason = validator.error(response);
+                if (reason == null) {
+                    future.complete(response);
+                    return;
+                }
+                anyResponse = true;
+                lastError = address + ": " + reason;
+                send(position + 1);
+            } catch (RejectedException e) {
+                future.completeExceptionally(
+                        new StartException(StartException.Kind.REFUSED, address + ": " + e.getMessage()));
+            }
         }
     }
 }

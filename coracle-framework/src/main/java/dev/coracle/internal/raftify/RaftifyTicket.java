@@ -15,8 +15,6 @@ import dev.coracle.internal.world.Waits;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A ticket for joining a cluster of raft-rs's dialect, requested from any member through raftify's service.
@@ -44,15 +42,8 @@ public record RaftifyTicket(long id, List<Member> members) {
         try {
             SocketAddresses.parse(ownAddress);
             CompletableFuture<RequestIdResponse> response =
-                    RaftifyRounds.requestId(caller, worker, world.clock(), addresses, ownAddress, deadlineNanos);
-            Waits.duringStart(world.threads(), response, stopped);
-            ticket = of(response.join());
-        } catch (CompletionException e) {
-            @Nullable Throwable cause = e.getCause();
-            if (cause instanceof StartException refused) {
-                throw refused;
-            }
-            throw new IllegalStateException("no ticket", cause);
+                    new RaftifyRounds(caller, worker, world.clock()).requestId(addresses, ownAddress, deadlineNanos);
+            ticket = of(Waits.forTicket(world.threads(), response, stopped));
         } catch (CodecException | IllegalArgumentException e) {
             throw new StartException(StartException.Kind.REFUSED, "cannot join: " + e.getMessage(), e);
         }

@@ -2,6 +2,7 @@ package dev.coracle.internal.raftify;
 
 import dev.coracle.Caller;
 import dev.coracle.World;
+import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.local.Contacts;
 import dev.coracle.internal.local.NodeSlot;
 import dev.coracle.internal.membership.Departure;
@@ -13,7 +14,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -78,7 +78,7 @@ public final class RemovalDetector {
         if (!configuration.contains(node.id())) {
             return; // Still joining, or the local log already has the removal.
         }
-        SortedMap<Long, String> voters = new TreeMap<>(Long::compareUnsigned);
+        SortedMap<Long, String> voters = Ids.byId();
         for (long voter : configuration.voters()) {
             String address = contacts.addressOf(voter);
             if (voter != node.id() && address != null) {

@@ -5,7 +5,6 @@ import dev.coracle.Member;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Replies;
-import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.local.MemberView;
 import dev.coracle.internal.local.NodeSlot;
 import dev.coracle.internal.request.Attempt;
@@ -63,10 +62,7 @@ final class AppliedEverywhere {
         }
         for (Member other : others) {
             long leftNanos = Math.max(1, deadlineNanos - timing.nanoTime());
-            byte[] request = new ByteWriter()
-                    .int64(index)
-                    .int64(Attempt.forwardedTimeout(leftNanos))
-                    .toByteArray();
+            byte[] request = Calls.awaitAppliedRequest(index, Attempt.forwardedTimeout(leftNanos));
             try {
                 var unused = caller.call(other.address(), CallKind.AWAIT_APPLIED, request, Duration.ofNanos(leftNanos))
                         .whenComplete((response, error) -> {

@@ -1,11 +1,11 @@
 package dev.coracle.internal.read;
 
 import dev.coracle.internal.application.ApplicationCode;
+import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.request.OverrunWatchdog;
 import dev.coracle.internal.request.PendingRequests;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
-import dev.coracle.raft.RawNode;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -57,7 +57,6 @@ final class LocalRead<S, T extends @Nullable Object> implements Reply<Long>, Ove
 
     @Override
     public void overran() {
-        failed(new Failure(
-                Failure.Kind.TIMED_OUT, RawNode.NONE, "the query did not return in time; it must not block"));
+        failed(Replies.failure(Failure.Kind.TIMED_OUT, "the query did not return in time; it must not block"));
     }
 }

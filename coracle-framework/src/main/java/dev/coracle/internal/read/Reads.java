@@ -4,6 +4,7 @@ import dev.coracle.Caller;
 import dev.coracle.Consistency;
 import dev.coracle.Member;
 import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.future.Promise;
 import dev.coracle.internal.local.MemberView;
 import dev.coracle.internal.local.NodeSlot;
@@ -128,7 +129,7 @@ public final class Reads<S> {
                 if (leader != null) {
                     pending.done(leader);
                 } else {
-                    failed(new Failure(Failure.Kind.NO_LEADER, RawNode.NONE, "the leader's address is not known yet"));
+                    failed(Replies.failure(Failure.Kind.NO_LEADER, "the leader's address is not known yet"));
                 }
             }
 

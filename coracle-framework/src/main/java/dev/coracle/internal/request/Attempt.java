@@ -140,7 +140,7 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
 
     @Override
     public void overran() {
-        end(new Failure(Failure.Kind.TIMED_OUT, RawNode.NONE, "the codec did not decode the result in time"), false);
+        end(Replies.failure(Failure.Kind.TIMED_OUT, "the codec did not decode the result in time"), false);
     }
 
     @Override
@@ -218,8 +218,7 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
     private void expire() {
         Failure failure = lastFailure;
         if (failure == null) {
-            failure = new Failure(
-                    Failure.Kind.NO_LEADER, RawNode.NONE, "the deadline passed before the request was sent");
+            failure = Replies.failure(Failure.Kind.NO_LEADER, "the deadline passed before the request was sent");
         } else if (failure.kind() == Failure.Kind.NOT_LEADER) {
             failure = new Failure(
                     Failure.Kind.NO_LEADER, failure.leader(), "no leader was found in time: " + failure.text());

@@ -4,6 +4,7 @@ import dev.coracle.CommandRefusedException;
 import dev.coracle.RaftException;
 import dev.coracle.internal.application.ApplicationCode;
 import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.future.Promise;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -73,17 +74,7 @@ public final class PendingRequests {
     @SuppressWarnings("NullAway") // NullAway does not know that a Void is always null.
     public CompletableFuture<@Nullable Void> withoutResult(Consumer<Reply<Done>> request) {
         Promise<@Nullable Void> promise = origin.newPromise();
-        request.accept(new Reply<>() {
-            @Override
-            public void done(Done done) {
-                promise.answer(null);
-            }
-
-            @Override
-            public void failed(Failure failure) {
-                promise.fail(exception(failure));
-            }
-        });
+        request.accept(Replies.of(done -> promise.answer(null), failure -> promise.fail(exception(failure))));
         return promise;
     }
 
@@ -178,9 +169,8 @@ public final class PendingRequests {
             if (total <= maxPendingBytes) {
                 return null;
             }
-            return new Failure(
+            return Replies.failure(
                     Failure.Kind.OVERLOADED,
-                    RawNode.NONE,
                     "requests of " + (total - bytes) + " bytes are pending, maxPendingBytes is " + maxPendingBytes);
         }
 

@@ -49,11 +49,11 @@ public final class RelayedRequest<T extends @Nullable Object> {
     private int tries;
 
     /** The failure to report. A later call that gets no reply does not overwrite a member's reply. */
-    private Failure lastFailure = new Failure(Failure.Kind.NO_LEADER, RawNode.NONE, "no member was contacted");
+    private Failure lastFailure = Replies.failure(Failure.Kind.NO_LEADER, "no member was contacted");
 
     private boolean anyReplied;
 
-    private RelayedRequest(
+    public RelayedRequest(
             Caller caller,
             World.Worker worker,
             Clock clock,
@@ -70,16 +70,9 @@ public final class RelayedRequest<T extends @Nullable Object> {
     }
 
     /** Starts the request. The future completes with the result or fails with a {@link StartException}. */
-    public static <T extends @Nullable Object> CompletableFuture<T> begin(
-            Caller caller,
-            World.Worker worker,
-            Clock clock,
-            List<String> addresses,
-            LeaderTask<T> task,
-            long deadlineNanos) {
-        RelayedRequest<T> request = new RelayedRequest<>(caller, worker, clock, addresses, task, deadlineNanos);
-        worker.execute(request::choose);
-        return request.future;
+    public CompletableFuture<T> begin() {
+        worker.execute(this::choose);
+        return future;
     }
 
     private void choose() {
@@ -143,7 +136,7 @@ public final class RelayedRequest<T extends @Nullable Object> {
                 return;
             }
         } catch (MalformedException e) {
-            failure = new Failure(Failure.Kind.UNKNOWN, RawNode.NONE, "the reply cannot be decoded: " + e.getMessage());
+            failure = Replies.failure(Failure.Kind.UNKNOWN, "the reply cannot be decoded: " + e.getMessage());
         }
         String text = address + ": " + failure.text();
         if (failure.certainty() == Failure.Certainty.NOT_DONE) {

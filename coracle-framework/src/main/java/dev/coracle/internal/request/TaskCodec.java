@@ -2,6 +2,7 @@ package dev.coracle.internal.request;
 
 import dev.coracle.Codec;
 import dev.coracle.internal.application.ApplicationCode;
+import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
@@ -85,8 +86,8 @@ public final class TaskCodec {
             e.log("a request succeeded, but its result cannot be encoded");
             // The caller would retry a query with an unknown outcome until its deadline.
             Failure.Kind kind = task.isReadOnly() ? Failure.Kind.RESULT_GONE : Failure.Kind.UNKNOWN;
-            return failure(new Failure(
-                    kind, RawNode.NONE, "the request succeeded, but its result cannot be encoded: " + e.getMessage()));
+            return failure(Replies.failure(
+                    kind, "the request succeeded, but its result cannot be encoded: " + e.getMessage()));
         }
         return out.toByteArray();
     }

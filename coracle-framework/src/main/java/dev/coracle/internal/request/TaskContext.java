@@ -12,12 +12,10 @@ import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.Status;
-import dev.coracle.transport.grpc.CallException;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -45,22 +43,14 @@ public record TaskContext(
      * decide on a stale membership.
      */
     public void withMembership(long deadlineNanos, Reply<?> reply, Consumer<Membership> next) {
-        node.read(deadlineNanos, new Reply<>() {
-            @Override
-            public void done(Long index) {
-                long leader = node.view().leader();
-                if (leader == node.id()) {
-                    next.accept(replica.membership());
-                } else {
-                    reply.failed(notLeader(leader));
-                }
+        node.read(deadlineNanos, Replies.onDone(reply, index -> {
+            long leader = node.view().leader();
+            if (leader == node.id()) {
+                next.accept(replica.membership());
+            } else {
+                reply.failed(notLeader(leader));
             }
-
-            @Override
-            public void failed(Failure failure) {
-                reply.failed(failure);
-            }
-        });
+        }));
     }
 
     /** Calls another node. A malformed address fails the call. */
@@ -70,12 +60,6 @@ public record TaskContext(
         } catch (IllegalArgumentException e) {
             return CompletableFuture.failedFuture(e);
         }
-    }
-
-    /** The kind of a {@link CallException}, or null for any other error. */
-    public static CallException.@Nullable Kind kindOf(@Nullable Throwable error) {
-        Throwable cause = error instanceof CompletionException ? error.getCause() : error;
-        return cause instanceof CallException call ? call.kind() : null;
     }
 
     /** Fails the reply and returns true if the dialect does not support sessions. */

@@ -2,6 +2,7 @@ package dev.coracle.internal.rpc;
 
 import dev.coracle.Caller;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;
 import dev.coracle.transport.grpc.CallException;
@@ -10,6 +11,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** Sends calls, reporting all errors through the future, and classifies those errors. */
 public final class Calls {
@@ -43,6 +45,11 @@ public final class Calls {
                 .thenApply(decoding(address, MemberList::decode));
     }
 
+    /** Encodes a {@link CallKind#AWAIT_APPLIED} request. */
+    public static byte[] awaitAppliedRequest(long index, long timeoutNanos) {
+        return new ByteWriter().int64(index).int64(timeoutNanos).toByteArray();
+    }
+
     /** Adapts a decoder for {@code thenApply}. A malformed reply fails the future with an {@link IOException}. */
     public static <T> Function<byte[], T> decoding(String address, Decoder<T> decoder) {
         return reply -> {
@@ -65,8 +72,8 @@ public final class Calls {
         return failure(error, RawNode.NONE).text();
     }
 
-    public static boolean is(CallException.Kind kind, Throwable error) {
-        return cause(error) instanceof CallException call && call.kind() == kind;
+    public static boolean is(CallException.Kind kind, @Nullable Throwable error) {
+        return error != null && cause(error) instanceof CallException call && call.kind() == kind;
     }
 
     public static boolean isOtherCluster(Throwable error) {

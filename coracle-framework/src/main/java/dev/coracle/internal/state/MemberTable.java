@@ -85,12 +85,7 @@ public record MemberTable(SortedMap<Long, Details> members, SortedSet<Long> remo
         gone.addAll(removed);
         gone.addAll(members.keySet());
         long next = nextId;
-        SortedSet<Long> all = ids();
-        all.addAll(configuration.voters());
-        all.addAll(configuration.votersOutgoing());
-        all.addAll(configuration.learners());
-        all.addAll(configuration.learnersNext());
-        for (long id : all) {
+        for (long id : Ids.allOf(configuration)) {
             Details known = members.getOrDefault(id, Details.NOTHING);
             Details update = updates.getOrDefault(id, Details.NOTHING);
             current.put(id, known.updated(update.address(), update.incarnation()));
@@ -108,9 +103,7 @@ public record MemberTable(SortedMap<Long, Details> members, SortedSet<Long> remo
     byte[] encode() {
         ByteWriter out = new ByteWriter().int8(VERSION).int64(nextId).int32(members.size());
         members.forEach((id, known) -> out.int64(id).text(known.address).int64(known.incarnation));
-        out.int32(removed.size());
-        removed.forEach(out::int64);
-        return out.toByteArray();
+        return out.ids(removed).toByteArray();
     }
 
     static MemberTable decode(byte[] bytes) throws MalformedException {
@@ -122,10 +115,7 @@ public record MemberTable(SortedMap<Long, Details> members, SortedSet<Long> remo
         for (int i = in.count("members", 20); i > 0; i--) {
             members.put(in.int64("id"), new Details(in.text("address"), in.int64("incarnation")));
         }
-        SortedSet<Long> removed = ids();
-        for (int i = in.count("removed", 8); i > 0; i--) {
-            removed.add(in.int64("id"));
-        }
+        SortedSet<Long> removed = Ids.sorted(in.ids("removed"));
         in.end("table");
         return new MemberTable(members, removed, nextId);
     }

@@ -7,12 +7,12 @@ import dev.coracle.EntryInfo;
 import dev.coracle.StateMachine;
 import dev.coracle.internal.application.ApplicationCode;
 import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.node.Failure;
 import dev.coracle.raft.Check;
 import dev.coracle.raft.ConfChangeV2;
 import dev.coracle.raft.ConfState;
-import dev.coracle.raft.RawNode;
 import dev.coracle.raft.SnapshotMetadata;
 import java.io.FilterOutputStream;
 import java.io.IOException;
@@ -143,7 +143,7 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
             try {
                 return apply(entry, command.payload());
             } catch (CommandRefusedException e) {
-                return new Failure(Failure.Kind.COMMAND_REFUSED, RawNode.NONE, e.getMessage());
+                return Replies.failure(Failure.Kind.COMMAND_REFUSED, e.getMessage());
             }
         }
         if (envelope instanceof Envelope.InSession command) {

@@ -9,7 +9,6 @@ import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.Calls;
-import dev.coracle.raft.RawNode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,9 +32,7 @@ public final class StatusCall {
                 Calls.send(caller, clusterId, member.address(), CallKind.STATUS, new byte[0], timeout);
         return reply.handle((bytes, error) -> {
             try {
-                return error == null
-                        ? decode(member, bytes)
-                        : silent(member, Calls.failure(error, RawNode.NONE).text());
+                return error == null ? decode(member, bytes) : silent(member, Calls.text(error));
             } catch (MalformedException e) {
                 return silent(member, "the reply cannot be decoded: " + e.getMessage());
             }

@@ -4,6 +4,7 @@ import dev.coracle.StartException;
 import dev.coracle.StopReason;
 import dev.coracle.World;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 
 /** Blocking waits of the thread that starts or closes a member. They let a simulation's time pass. */
 public final class Waits {
@@ -22,6 +23,21 @@ public final class Waits {
         duringStart(threads, CompletableFuture.anyOf(step, stopped));
         if (!step.isDone()) {
             throw stoppedDuringStart(stopped.join());
+        }
+    }
+
+    /** Waits for a join ticket, and rethrows the {@link StartException} with which its request fails. */
+    public static <T> T forTicket(
+            World.Threads threads, CompletableFuture<T> ticket, CompletableFuture<StopReason> stopped)
+            throws StartException {
+        duringStart(threads, ticket, stopped);
+        try {
+            return ticket.join();
+        } catch (CompletionException e) {
+            if (e.getCause() instanceof StartException refused) {
+                throw refused;
+            }
+            throw new IllegalStateException("no ticket", e.getCause());
         }
     }
 

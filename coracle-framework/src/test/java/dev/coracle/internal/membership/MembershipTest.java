@@ -29,6 +29,7 @@ import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.RelayedRequest;
 import dev.coracle.internal.request.TaskCodec;
 import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.rpc.Identity;
 import dev.coracle.node.Disk;
 import dev.coracle.node.Failure;
@@ -692,13 +693,15 @@ class MembershipTest {
             LeaderTask<Ticket> task = new ReserveIdTask("default", "127.0.0.1:9", 7);
             long deadlineNanos = System.nanoTime() + Cluster.PATIENCE.toNanos();
             List<String> both = List.of(stranger.raftAddress(), first.raftAddress());
-            assertThat(RelayedRequest.begin(caller(client), worker, world.clock(), both, task, deadlineNanos)
+            assertThat(new RelayedRequest<>(caller(client), worker, world.clock(), both, task, deadlineNanos)
+                            .begin()
                             .get()
                             .id())
                     .isEqualTo(2);
             List<String> one = List.of(stranger.raftAddress());
             assertThatThrownBy(
-                            () -> RelayedRequest.begin(caller(client), worker, world.clock(), one, task, deadlineNanos)
+                            () -> new RelayedRequest<>(caller(client), worker, world.clock(), one, task, deadlineNanos)
+                                    .begin()
                                     .get())
                     .hasCauseInstanceOf(StartException.class)
                     .hasMessageContainingAll(stranger.raftAddress(), "cluster");

@@ -10,7 +10,7 @@ class RaftifyForwarderTest {
     private static final String ADDRESS = "127.0.0.1:1";
 
     /** Recognizing a leader needs none of the collaborators. */
-    private final RaftifyForwarder forwarder = new RaftifyForwarder(null, null, null, null, null, null, null, null);
+    private final RaftifyForwarder forwarder = new RaftifyForwarder(null);
 
     @Test
     void recognizesEveryCallThatWasSentBeforeTheFirstOneFailed() {
