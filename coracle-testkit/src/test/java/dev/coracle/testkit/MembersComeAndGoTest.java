@@ -491,6 +491,26 @@ class MembersComeAndGoTest {
     }
 
     @Test
+    void aLearnerThatDiesWhileTheCheckWaitsForOthersIsNotPromoted() {
+        begin(3);
+        learner = true;
+        int host = cluster.addHost();
+        cluster.startJoining(host, List.of(0));
+        until(() -> cluster.member(host) != null);
+        long id = cluster.id(host);
+        int leader = cluster.leader();
+        Duration hang = Duration.ofNanos(3 * Nemesis.TIMEOUT_NANOS);
+        cluster.host((leader + 1) % 3).hangMachine(hang.toNanos());
+        cluster.host((leader + 2) % 3).hangMachine(hang.toNanos());
+        var promotion = member(leader).change(MemberChanges.none().promote(id));
+        cluster.run(hang.dividedBy(3));
+        cluster.crash(host);
+        until(promotion::isDone);
+        assertThat(promotion).isCompletedExceptionally();
+        assertThat(cluster.node(leader).view().configuration().learners()).containsExactly(id);
+    }
+
+    @Test
     void aClusterWhoseMembersHaveAllMovedFindsItself() {
         begin(3);
         assertThat(add(0, 1)).isEqualTo(1);

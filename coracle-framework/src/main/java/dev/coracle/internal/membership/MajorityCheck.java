@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>It waits twice, each time for a fixed index, because under load no follower has the newest entry. First the voters
  * must store the current commit index, so that repeated refusals add nothing to the log. In an idle cluster a dead
- * member has that index too, so they must then store and apply a new, empty entry: the barrier.
+ * member has that index too, so they must then store and apply a new, empty entry: the barrier. If one of them takes
+ * longer than an election timeout for that, another may have died meanwhile, so they must store a second barrier.
  *
  * <p>The steps run sequentially, on several threads. Only the sets are used concurrently.
  */
@@ -69,6 +70,8 @@ final class MajorityCheck {
     private long index;
     private long waitDeadlineNanos;
     private long pollNanos;
+    private int barriers;
+    private long barrierAppliedNanos;
 
     /** Whether the wait had expired when the current status was requested. */
     private boolean lastPoll;
@@ -151,16 +154,22 @@ final class MajorityCheck {
         List<Long> stored = stored(status, index);
         String refusal = refusal(stored, status);
         if (refusal == null) {
-            local.node()
-                    .barrier(
-                            local.clock().nanoTime() + usableNanos(),
-                            Replies.of(this::barrierApplied, this::barrierFailed));
+            proposeBarrier();
         } else {
             waitOrRefuse(refusal, this::checkCommitIndex);
         }
     }
 
+    private void proposeBarrier() {
+        barriers++;
+        local.node()
+                .barrier(
+                        local.clock().nanoTime() + usableNanos(),
+                        Replies.of(this::barrierApplied, this::barrierFailed));
+    }
+
     private void barrierApplied(long barrierIndex) {
+        barrierAppliedNanos = local.clock().nanoTime();
         asked.add(local.node().id());
         applied.add(local.node().id());
         await(barrierIndex, this::checkBarrier);
@@ -193,10 +202,13 @@ final class MajorityCheck {
                 .filter(id -> dropsOnlyLagging || applied.contains(id))
                 .toList();
         String refusal = refusal(proven, status);
-        if (refusal == null) {
-            reply.done(proven);
-        } else {
+        boolean stale = local.clock().nanoTime() - barrierAppliedNanos > local.electionNanos();
+        if (refusal != null) {
             waitOrRefuse(refusal, this::checkBarrier);
+        } else if (stale && barriers == 1 && !dropsOnlyLagging) {
+            proposeBarrier();
+        } else {
+            reply.done(proven);
         }
     }
 
