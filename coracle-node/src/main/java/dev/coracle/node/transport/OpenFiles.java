@@ -2,6 +2,8 @@ package dev.coracle.node.transport;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
+import java.nio.file.Path;
 
 /** The file descriptors of this process, which its sockets share with the log's files. */
 public final class OpenFiles {
@@ -17,16 +19,22 @@ public final class OpenFiles {
                 long limit = system.getMaxFileDescriptorCount();
                 // No limit is reported as -1.
                 if (limit >= 0 && limit < Integer.MAX_VALUE) {
-                    return (int) Math.max(0, limit - system.getOpenFileDescriptorCount());
+                    return (int) Math.max(0, limit - used(system, limit));
                 }
             }
             return Integer.MAX_VALUE;
-        } catch (InternalError e) {
-            // Counting needs a descriptor itself.
-            return 0;
-        } catch (LinkageError | RuntimeException e) {
+        } catch (LinkageError | InternalError | RuntimeException e) {
             // The module is missing, or the JDK cannot read the control groups of this container.
             return Integer.MAX_VALUE;
+        }
+    }
+
+    private static long used(UnixOperatingSystemMXBean system, long limit) {
+        try {
+            return system.getOpenFileDescriptorCount();
+        } catch (InternalError e) {
+            // Counting needs a free descriptor and /proc. Without /proc, as in a chroot, assume that half are used.
+            return Files.isDirectory(Path.of("/proc/self/fd")) ? limit : limit / 2;
         }
     }
 }
