@@ -12,7 +12,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -48,11 +50,17 @@ public final class StatusPage {
     private final Raft<?, ?, ?> raft;
     private final RecentHistory history;
     private final String page;
+    private final boolean readOnly;
 
     /** @param observer the one that {@code raft} was built with */
     public StatusPage(Raft<?, ?, ?> raft, MemberObserver observer) {
+        this(raft, observer.history, false);
+    }
+
+    private StatusPage(Raft<?, ?, ?> raft, RecentHistory history, boolean readOnly) {
         this.raft = raft;
-        this.history = observer.history;
+        this.history = history;
+        this.readOnly = readOnly;
         try (InputStream in = StatusPage.class.getResourceAsStream("status-page.html")) {
             if (in == null) {
                 throw new IllegalStateException("status-page.html is missing in the jar");
@@ -61,6 +69,29 @@ public final class StatusPage {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /** The same page without buttons. It refuses all actions with status 403. */
+    public StatusPage readOnly() {
+        return new StatusPage(raft, history, true);
+    }
+
+    /**
+     * Answers a request. Actions must pass the {@link OriginGuard}.
+     *
+     * @param path the part of the path below the place where the page is mounted
+     * @param headers returns the request's header of a name, or null
+     */
+    public CompletableFuture<Response> answer(String method, String path, Function<String, @Nullable String> headers) {
+        Optional<String> refusal = OriginGuard.refusal(method, headers);
+        if (refusal.isPresent()) {
+            return CompletableFuture.completedFuture(text(403, refusal.get()));
+        }
+        return switch (method) {
+            case "GET", "HEAD" -> get(path);
+            case "POST" -> act(path);
+            default -> CompletableFuture.completedFuture(text(404, "there is no " + method + " " + path));
+        };
     }
 
     /** Answers a {@code GET} request. */
@@ -79,12 +110,18 @@ public final class StatusPage {
     /**
      * Answers a {@code POST} request.
      *
-     * @param fetchSite the request's header {@code Sec-Fetch-Site}, or null: a page of another site must not act by the browser
-     *     of somebody who may
+     * @param fetchSite the request's header {@code Sec-Fetch-Site}, or null
+     * @deprecated Browsers do not send that header to plain HTTP hosts, so pages of other sites can act there. Use {@link #answer}.
      */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester") // Callers must pass all headers instead.
     public CompletableFuture<Response> post(String path, @Nullable String fetchSite) {
-        if (fetchSite != null && !fetchSite.equals("same-origin") && !fetchSite.equals("none")) {
-            return CompletableFuture.completedFuture(text(403, "a page of another site must not do that"));
+        return answer("POST", path, name -> name.equals("Sec-Fetch-Site") ? fetchSite : null);
+    }
+
+    private CompletableFuture<Response> act(String path) {
+        if (readOnly) {
+            return CompletableFuture.completedFuture(text(403, "this page is read-only"));
         }
         Matcher matcher = ACTION.matcher(path);
         CompletableFuture<?> done = null;

@@ -10,6 +10,7 @@ import dev.coracle.metrics.MonitoringEndpoints.Response;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -51,7 +52,7 @@ class StatusPageTest {
     }
 
     private Response post(String path) {
-        return page.post(path, "same-origin").join();
+        return page.answer("POST", path, name -> null).join();
     }
 
     @Test
@@ -70,6 +71,7 @@ class StatusPageTest {
     }
 
     @Test
+    @SuppressWarnings("deprecation")
     void actionsAreDoneOrRefused() throws Exception {
         assertThat(post("/cluster/2/transfer")).isEqualTo(DONE);
         assertThat(data().path("members").get(1).path("role").asText()).isEqualTo("leader");
@@ -80,6 +82,11 @@ class StatusPageTest {
         assertThat(post("/cluster/99999999999999999999/remove").status()).isEqualTo(404);
         assertThat(post("/cluster/1/eat").status()).isEqualTo(404);
         assertThat(page.post("/cluster/2/remove", "cross-site").join().status()).isEqualTo(403);
+        Map<String, String> foreign = Map.of("Host", "db.test", "Origin", "http://other.test");
+        assertThat(page.answer("POST", "/cluster/2/remove", foreign::get).join().status())
+                .isEqualTo(403);
+        assertThat(page.readOnly().post("/cluster/2/remove", null).join().status())
+                .isEqualTo(403);
         assertThat(page.get("/nothing").join().status()).isEqualTo(404);
         assertThat(data().path("members")).hasSize(2);
     }

@@ -7,6 +7,7 @@ import dev.coracle.RaftException;
 import dev.coracle.RaftStatus;
 import dev.coracle.metrics.MemberObserver;
 import dev.coracle.metrics.MonitoringEndpoints;
+import dev.coracle.metrics.OriginGuard;
 import dev.coracle.metrics.RaftMetrics;
 import dev.coracle.metrics.StatusPage;
 import dev.coracle.node.transport.OpenFiles;
@@ -34,7 +35,6 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.HexFormat;
-import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.StringJoiner;
@@ -97,7 +97,8 @@ import org.slf4j.LoggerFactory;
  * what is destroyed: beside a value in the path, as the body of {@code DELETE}, and as the query of {@code /leave}. {@code
  * ?_=NUMBER} is ignored there, too.
  *
- * <p>A refusal has a text that says why: 400 for a request that breaks a rule; 404 for a key without a value; 405 with the
+ * <p>A refusal has a text that says why: 400 for a request that breaks a rule; 403 for a change that the {@link
+ * OriginGuard} refuses; 404 for a key without a value; 405 with the
  * methods that are served; 409 for what does not fit the member's state, also for a value when the state is at its limit;
  * 413 for a value above the limit; 503 when it cannot be served now or it is not known whether it was done, with the
  * leader's address on a second line where it is known.
@@ -239,6 +240,7 @@ final class WebApi implements AutoCloseable {
     }
 
     private void routes(RoutesConfig routes) {
+        routes.beforeMatched(WebApi::refuseOtherSites);
         routes.beforeMatched(WebApi::refuseMisleadingParts);
         new StoreRoutes(this).addTo(routes);
         answerReads(routes, "/leader", this::leader);
@@ -249,12 +251,9 @@ final class WebApi implements AutoCloseable {
                 "/debug",
                 context -> HttpText.json(context, raft().status().toJson()));
         answerReads(routes, "/digest", this::digest);
-        for (String path : List.of(StatusPage.PAGE, StatusPage.DATA)) {
-            answerReads(routes, path, context -> show(context, page -> page.get(path)));
-        }
-        routes.post(
-                "/cluster/{id}/{action}",
-                context -> show(context, page -> page.post(context.path(), context.header("Sec-Fetch-Site"))));
+        answerReads(routes, StatusPage.PAGE, this::show);
+        answerReads(routes, StatusPage.DATA, this::show);
+        routes.post("/cluster/{id}/{action}", this::show);
         MonitoringEndpoints.PATHS.forEach(path -> answerReads(routes, path, this::monitor));
         routes.post("/snapshot", context -> whenDone(context, () -> raft().snapshot()));
         routes.post("/leave", context -> whenDone(context, () -> raft().leave()));
@@ -290,6 +289,12 @@ final class WebApi implements AutoCloseable {
     static void answerReads(RoutesConfig routes, String path, Handler handler) {
         routes.get(path, handler);
         routes.head(path, handler);
+    }
+
+    private static void refuseOtherSites(Context context) {
+        OriginGuard.refusal(context.req().getMethod(), context::header).ifPresent(refusal -> {
+            throw new HttpResponseException(403, refusal);
+        });
     }
 
     /**
@@ -373,12 +378,15 @@ final class WebApi implements AutoCloseable {
         respond(context, endpoints.get(context.path()));
     }
 
-    private void show(Context context, Function<StatusPage, CompletableFuture<MonitoringEndpoints.Response>> request) {
+    private void show(Context context) {
         StatusPage page = statusPage;
         if (page == null) {
             throw new HttpResponseException(503, "this member is still starting; ask again in a moment");
         }
-        answer(context, () -> request.apply(page), response -> respond(context, response));
+        answer(
+                context,
+                () -> page.answer(context.req().getMethod(), context.path(), context::header),
+                response -> respond(context, response));
     }
 
     private static void respond(Context context, MonitoringEndpoints.Response response) {

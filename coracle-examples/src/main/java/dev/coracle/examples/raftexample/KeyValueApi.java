@@ -1,5 +1,6 @@
 package dev.coracle.examples.raftexample;
 
+import dev.coracle.metrics.OriginGuard;
 import dev.coracle.node.Failure;
 import dev.coracle.node.transport.OpenFiles;
 import dev.coracle.raft.Bytes;
@@ -37,6 +38,7 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Phaser;
@@ -174,6 +176,10 @@ final class KeyValueApi implements AutoCloseable {
     private static void ignore(Future<?> ignored) {}
 
     private CompletableFuture<FullHttpResponse> answer(FullHttpRequest request) {
+        Optional<String> refusal = OriginGuard.refusal(request.method().name(), request.headers()::get);
+        if (refusal.isPresent()) {
+            return CompletableFuture.completedFuture(error(HttpResponseStatus.FORBIDDEN, refusal.get()));
+        }
         byte[] target = request.uri().getBytes(StandardCharsets.ISO_8859_1);
         byte[] body = ByteBufUtil.getBytes(request.content());
         return switch (request.method().name()) {

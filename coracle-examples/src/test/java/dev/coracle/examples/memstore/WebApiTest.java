@@ -96,6 +96,22 @@ class WebApiTest {
         assertThat(get("/store/2")).isEqualTo(new Answer(200, value));
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"PUT /store/1/x", "DELETE /store/1", "POST /leave", "POST /log/debug", "POST /cluster/1/remove"})
+    void anotherSiteCannotChangeAnything(String line) throws Exception {
+        String[] parts = line.split(" ", 2);
+        HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + web.port() + parts[1]))
+                .method(parts[0], HttpRequest.BodyPublishers.noBody())
+                .header("Origin", "http://other.test")
+                .build();
+        long last = single.status().lastIndex();
+        HttpResponse<String> response = CLIENT.send(request, HttpResponse.BodyHandlers.ofString());
+        assertThat(response.statusCode()).isEqualTo(403);
+        assertThat(response.body()).contains("Origin \"http://other.test\" must match Host");
+        assertThat(single.status().lastIndex()).isEqualTo(last);
+    }
+
     @Test
     void aPlusSignIsNoSpace() throws Exception {
         put("/store/3/1+1");

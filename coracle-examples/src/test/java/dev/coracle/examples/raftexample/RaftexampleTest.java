@@ -106,6 +106,16 @@ class RaftexampleTest {
                 .endsWith("\r\n\r\nMethod not allowed\n");
     }
 
+    @Test
+    void anotherSiteCannotChangeAnything() throws Exception {
+        RaftexampleOptions options = options(1, List.of("http://127.0.0.1:" + Ports.free()));
+        start(options);
+        for (String method : List.of("PUT", "POST", "DELETE")) {
+            var answer = KeyValueClient.once(options.port, method, "/1", new byte[0], "Origin: http://other.test");
+            assertThat(answer.status()).isEqualTo(403);
+        }
+    }
+
     @ParameterizedTest(allowZeroInvocations = true)
     @MethodSource("dev.coracle.examples.Released#versions")
     void theClustersOfReleasedVersionsGoOn(Path version) throws Exception {
