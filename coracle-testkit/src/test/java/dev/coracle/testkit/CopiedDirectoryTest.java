@@ -182,11 +182,7 @@ class CopiedDirectoryTest {
     void aCloneOfAMemberThatCouldNotRecordItsStartIsRefused() {
         int original = cluster.addHost();
         SimDisk disk = cluster.host(original).disk();
-        disk.setFault((operation, path) -> {
-            if (path.endsWith("starts")) {
-                throw new IOException("Input/output error");
-            }
-        });
+        failToRecordStarts(disk);
         cluster.startJoining(original, List.of(0, 1, 2));
         requireRunning(original);
         disk.clearFault();
@@ -198,6 +194,24 @@ class CopiedDirectoryTest {
     }
 
     /** The clone of the only voter leads, whatever the others think of it: they take nothing from it. */
+    @Test
+    void aCloneThatCannotRecordItsStartIsRefused() {
+        int clone = cluster.addHost();
+        cluster.putCopy(clone, cluster.host(follower).disk().copy(), cluster.id(follower));
+        failToRecordStarts(cluster.host(clone).disk());
+        cluster.startJoining(clone, List.of(0, 1, 2));
+        requireRefused(clone);
+        requireRunning(follower);
+    }
+
+    private static void failToRecordStarts(SimDisk disk) {
+        disk.setFault((operation, path) -> {
+            if (path.endsWith("starts")) {
+                throw new IOException("Input/output error");
+            }
+        });
+    }
+
     @Test
     void aCloneOfTheOnlyVoterIsRefusedAndHarmsNoLearner() {
         int leader = cluster.leader();

@@ -17,6 +17,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Detects copied data directories. Two members that run on copies of one directory, or one that resumes from an older
@@ -37,13 +38,21 @@ public final class CopyCheck {
     private static final int MAX_KNOWN = 1_000;
 
     /**
-     * The remembered starts of a peer.
-     *
-     * @param start the last admitted start, or 0 if the peer has never sent one
-     * @param previous the start admitted before it, or 0
-     * @param address the peer's address at the last start
+     * A process of a peer, identified by its start. An older version, a member in memory, or one that could not record
+     * its start has the start 0, and is identified by its address.
      */
-    private record Known(long start, long previous, String address) {}
+    private record Run(long start, String address) {
+        boolean is(@Nullable Run other) {
+            return other != null && start == other.start && (start != 0 || address.equals(other.address));
+        }
+    }
+
+    /**
+     * The admitted processes of a peer.
+     *
+     * @param recorded the last one that had a start, if any had
+     */
+    private record Known(Run current, @Nullable Run previous, Run recorded) {}
 
     private final Contacts contacts;
     private final DataDirectory directory;
@@ -76,20 +85,14 @@ public final class CopyCheck {
     /** Refuses a peer whose directory appears to be a copy. */
     synchronized Verdict admit(Handshake caller) {
         List<Long> starts = caller.starts();
-        if (starts.isEmpty()) {
-            // An older version, a member in memory, or one that could not record its start. It may be cloned, too.
-            known.putIfAbsent(caller.node(), new Known(0, 0, caller.address()));
-            return Verdict.ACCEPTED;
-        }
-        long newest = starts.get(starts.size() - 1);
-        Known last = known.get(caller.node());
-        if (last == null) {
-            known.put(caller.node(), new Known(newest, 0, caller.address()));
-        } else if (last.previous == newest) {
-            // The previously admitted process is still running, so it is the original and its successor a clone.
-            known.put(caller.node(), new Known(newest, 0, caller.address()));
-        } else if (last.start != newest) {
-            if (last.start != 0 && !StartHistory.mayInclude(starts, last.start)) {
+        Run run = new Run(starts.isEmpty() ? 0 : starts.get(starts.size() - 1), caller.address());
+        Known peer = known.get(caller.node());
+        // If the previously admitted process is still running, it is the original and its successor a clone.
+        if (peer == null || run.is(peer.previous)) {
+            known.put(caller.node(), new Known(run, null, run));
+        } else if (!run.is(peer.current)) {
+            Run last = peer.recorded;
+            if (run.start != 0 && last.start != 0 && !StartHistory.mayInclude(starts, last.start)) {
                 return Verdict.refused(
                         RefusalCode.COPY,
                         Ids.nameOf(caller.node()) + " has started at " + last.address
@@ -101,7 +104,9 @@ public final class CopyCheck {
                         Ids.nameOf(caller.node()) + " runs already, and answers at "
                                 + contacts.addressOf(caller.node()));
             }
-            known.put(caller.node(), new Known(newest, last.start, caller.address()));
+            // A process that has lost its address to this one has ended.
+            Run previous = peer.current.start == 0 && peer.current.address.equals(run.address) ? null : peer.current;
+            known.put(caller.node(), new Known(run, previous, run.start == 0 ? last : run));
         }
         return Verdict.ACCEPTED;
     }

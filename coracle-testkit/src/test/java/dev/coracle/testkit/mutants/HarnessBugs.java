@@ -359,14 +359,14 @@ final class HarnessBugs {
                     "an older copy of a directory is let in",
                     COPIED,
                     "internal/identity/CopyCheck.java",
-                    "if (last.start != 0 && !StartHistory.mayInclude(starts, last.start)) {",
-                    "if (starts.isEmpty()) {"),
+                    "!StartHistory.mayInclude(starts, last.start)",
+                    "starts.isEmpty()"),
             new Mutant(
                     "a clone is let in beside its original",
                     COPIED,
                     "internal/identity/CopyCheck.java",
                     "if (contacts.isReachableElsewhere(caller.node(), caller.address())) {",
-                    "if (starts.isEmpty()) {"),
+                    "if (caller.node() == 0) {"),
             new Mutant(
                     "a survivor begins a new cluster with changes that are not committed",
                     COPIED,
