@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 
 /** Far more schedules than {@link RandomClusterTest} has the time for, and other ones. */
 @Tag("long")
+@Tag("background")
 class RandomClusterLongTest {
     private static final int THREADS = 2;
     private static final long FIRST = 100_001;

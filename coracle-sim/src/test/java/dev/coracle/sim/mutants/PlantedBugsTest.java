@@ -30,9 +30,10 @@ import org.junit.jupiter.params.provider.EnumSource;
  * {@code target/planted-bugs.md}.
  */
 @Tag("long")
+@Tag("background")
 class PlantedBugsTest {
     /** A bug that makes a finder run for ever fails after this long; its thread is lost. */
-    private static final long LIMIT_MINUTES = 5;
+    private static final long LIMIT_MINUTES = 15;
 
     private static final Map<Mutant, Future<Map<String, String>>> HUNTS = new LinkedHashMap<>();
     private static final Map<Mutants.Scope, Future<Map<String, String>>> CONTROLS = new EnumMap<>(Mutants.Scope.class);

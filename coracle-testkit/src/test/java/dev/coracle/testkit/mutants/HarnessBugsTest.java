@@ -34,6 +34,7 @@ import org.slf4j.LoggerFactory;
  * {@code target/harness-bugs.md}.
  */
 @Tag("long")
+@Tag("background")
 class HarnessBugsTest {
     private static final int CONTROL_SEEDS = 10;
 
