@@ -354,11 +354,13 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
 
     /**
      * How many bytes of requests may be under way on this member, each counting its command and about a hundred bytes
-     * besides; more are refused as {@link RaftException.Kind#OVERLOADED}. Default 64 MiB.
+     * besides; more are refused as {@link RaftException.Kind#OVERLOADED}. Default 64 MiB, of which requests from other
+     * processes take at most an eighth of the heap.
      */
     public RaftBuilder<C, R, S> maxPendingBytes(long value) {
         settings.require(value > 0, "maxPendingBytes", value, "must be greater than 0");
         settings.maxPendingBytes = value;
+        settings.reservedRequestBytes = value;
         return this;
     }
 

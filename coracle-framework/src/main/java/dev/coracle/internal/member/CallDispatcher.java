@@ -21,6 +21,7 @@ import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.ClusterIdentity;
 import dev.coracle.internal.rpc.Identity;
 import dev.coracle.internal.rpc.MemberList;
+import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.settings.Timing;
 import dev.coracle.internal.status.LocalStatus;
 import dev.coracle.internal.status.StatusCall;
@@ -42,7 +43,7 @@ final class CallDispatcher implements CallHandler {
     private final BackupSender backups;
     private final World.Worker worker;
     private final Timing timing;
-    private final long replaces;
+    private final Settings<?, ?, ?> settings;
     private final DataDirectory directory;
 
     CallDispatcher(
@@ -55,7 +56,7 @@ final class CallDispatcher implements CallHandler {
             BackupSender backups,
             World.Worker worker,
             Timing timing,
-            long replaces,
+            Settings<?, ?, ?> settings,
             DataDirectory directory) {
         this.node = node;
         this.view = view;
@@ -66,8 +67,13 @@ final class CallDispatcher implements CallHandler {
         this.backups = backups;
         this.worker = worker;
         this.timing = timing;
-        this.replaces = replaces;
+        this.settings = settings;
         this.directory = directory;
+    }
+
+    @Override
+    public long reservedRequestBytes() {
+        return settings.reservedRequestBytes;
     }
 
     @Override
@@ -87,7 +93,7 @@ final class CallDispatcher implements CallHandler {
                 case CallKind.IDENTIFY -> responder.answer(identity().encode());
                 case CallKind.IDENTIFY_JOINER -> {
                     if (directory.member().state() == ClusterFile.State.JOINING) {
-                        responder.answer(new Joiner(identity(), replaces, directory.awaitsVote()).encode());
+                        responder.answer(new Joiner(identity(), settings.replaces, directory.awaitsVote()).encode());
                     } else {
                         responder.refuse(Ids.nameOf(node.id()) + " is not joining");
                     }

@@ -339,17 +339,7 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
                 admission,
                 new PeerObserver(replica, contacts, copies, founderCheck, departure, lifecycle, worker),
                 new CallDispatcher(
-                        node,
-                        view,
-                        tasks,
-                        admission,
-                        status,
-                        snapshots,
-                        sender,
-                        worker,
-                        timing,
-                        settings.replaces,
-                        directory),
+                        node, view, tasks, admission, status, snapshots, sender, worker, timing, settings, directory),
                 new RaftifyService<>(node, replica, view, route, protocol, status, snapshots, worker, settings),
                 settings.serverCredentials,
                 settings.channelCredentials);

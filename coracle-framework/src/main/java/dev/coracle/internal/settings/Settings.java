@@ -97,6 +97,10 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
     public int segmentBytes = 64_000_000;
     public int maxEntryBytes = 1 << 20;
     public long maxPendingBytes = 64 << 20;
+
+    /** {@link #maxPendingBytes} if the application has set it, and otherwise 0. */
+    public long reservedRequestBytes;
+
     public boolean requireData;
 
     /** A cluster whose calls do not stop this member from founding its own; 0 for none. */

@@ -47,4 +47,12 @@ public interface CallHandler {
     default boolean isEssential(int kind) {
         return false;
     }
+
+    /**
+     * How many bytes of open requests the transport must allow at least. By default all transports of a process share
+     * an eighth of the heap.
+     */
+    default long reservedRequestBytes() {
+        return 0;
+    }
 }

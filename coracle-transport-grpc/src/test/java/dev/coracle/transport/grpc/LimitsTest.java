@@ -45,6 +45,7 @@ class LimitsTest {
     private final BlockingQueue<CallHandler.Responder> waiting = new LinkedBlockingQueue<>();
     private final CompletableFuture<Boolean> testOver = new CompletableFuture<>();
     private final AtomicInteger commands = new AtomicInteger();
+    private long reservedBytes;
     private final RecordingInbound inbound = new RecordingInbound();
 
     private final class Handler implements CallHandler {
@@ -63,6 +64,11 @@ class LimitsTest {
                 }
                 default -> responder.answer(request);
             }
+        }
+
+        @Override
+        public long reservedRequestBytes() {
+            return reservedBytes;
         }
 
         @Override
@@ -207,6 +213,23 @@ class LimitsTest {
         first.answer(NOTHING);
         untilServed(client, address, new byte[size]);
         assertThat(commands).hasValue(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {20_000, 3 << 20})
+    void aHandlerRaisesTheByteLimit(int size) throws Exception {
+        reservedBytes = size * 3L / 2;
+        GrpcTransportConfig config = config(2).build();
+        config.settings.requestBudget = new RequestBudget(10_000);
+        GrpcTransport node = keep(GrpcTransport.bind(config));
+        node.start(inbound);
+        String address = node.boundAddress();
+        GrpcClient client = connected(client(), address, true);
+        for (int i = 0; i < 2; i++) {
+            var unused = client.call(address, WAIT, new byte[size], LONG);
+            RecordingInbound.next(waiting);
+        }
+        assertOverloaded(client.call(address, COMMAND, new byte[size], LONG), "bytes of requests");
     }
 
     @ParameterizedTest

@@ -28,6 +28,11 @@ public final class RequestBudget extends ServerStreamTracer.Factory {
         this.maxBytes = maxBytes;
     }
 
+    /** Returns this budget if it is large enough, and otherwise a separate one of the given size. */
+    public RequestBudget atLeast(long bytes) {
+        return bytes <= maxBytes ? this : new RequestBudget(bytes);
+    }
+
     /**
      * Counts bytes that have arrived, and returns whether their request may proceed. They must be released either way.
      *

@@ -15,6 +15,7 @@ import dev.coracle.transport.grpc.internal.local.Inbox;
 import dev.coracle.transport.grpc.internal.local.PeerAdmission;
 import dev.coracle.transport.grpc.internal.port.AcceptedConnections;
 import dev.coracle.transport.grpc.internal.port.ProtocolDetector;
+import dev.coracle.transport.grpc.internal.port.RequestBudget;
 import dev.coracle.transport.grpc.internal.raftify.OversizeLogger;
 import dev.coracle.transport.grpc.internal.raftify.RaftService;
 import dev.coracle.transport.grpc.internal.raftify.RaftServiceMethods;
@@ -54,6 +55,7 @@ public final class TransportServer {
     private final Executor snapshotExecutor;
     private final IncomingSnapshots snapshots;
     private final AcceptedConnections connections;
+    private final RequestBudget requestBudget;
     private final Server server;
 
     public TransportServer(
@@ -74,12 +76,13 @@ public final class TransportServer {
         // Under TLS, frames need credentials whose certificates can be read.
         boolean acceptsFrames = config.dialect == Dialect.NATIVE && (tls != null || !encrypted);
 
+        requestBudget = config.requestBudget.atLeast(config.callHandler.reservedRequestBytes());
         RequestDispatcher dispatcher = new RequestDispatcher(
                 config.maxCalls,
                 config.maxFrameBytes,
                 config.maxFrameBytes - Batch.OVERHEAD_BYTES,
                 acceptsFrames,
-                config.requestBudget);
+                requestBudget);
         CallService calls = new CallService(config.clusterId, config.admission, config.callHandler);
         FramedService messages = new FramedService(
                 FrameConnection.PREFACE,
@@ -125,7 +128,7 @@ public final class TransportServer {
                 .bossEventLoopGroup(threads.eventLoops)
                 .workerEventLoopGroup(threads.eventLoops)
                 .addTransportFilter(connections)
-                .addStreamTracerFactory(config.requestBudget)
+                .addStreamTracerFactory(requestBudget)
                 .directExecutor()
                 .callExecutor(new ExecutorByMethod())
                 .addServices(services)
