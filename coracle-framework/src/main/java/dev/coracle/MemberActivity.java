@@ -1,5 +1,6 @@
 package dev.coracle;
 
+import dev.coracle.node.Vitals;
 import java.util.Map;
 
 /**
@@ -17,6 +18,7 @@ import java.util.Map;
  *     is missing
  * @param failedReads how many reads of this member's application have failed, those whose query threw excepted
  * @param unreadyReason why the member is not {@linkplain RaftStatus#isReady ready}; empty if it is
+ * @param vitals early signs of trouble
  */
 public record MemberActivity(
         long leaderCommit,
@@ -27,7 +29,8 @@ public record MemberActivity(
         long leaderChanges,
         Map<RaftException.Kind, Long> failedCommands,
         long failedReads,
-        String unreadyReason) {
+        String unreadyReason,
+        Vitals vitals) {
     /** That of a member to which nothing has happened. */
     static final MemberActivity NONE = new MemberActivity(0, 0, 0, 0, 0, 0, Map.of(), 0);
 
@@ -55,6 +58,7 @@ public record MemberActivity(
                 leaderChanges,
                 failedCommands,
                 failedReads,
-                "");
+                "",
+                Vitals.UNKNOWN);
     }
 }

@@ -1,6 +1,7 @@
 package dev.coracle;
 
 import dev.coracle.internal.status.ClusterProblems;
+import dev.coracle.node.Vitals;
 import java.time.Duration;
 import java.util.List;
 
@@ -19,6 +20,8 @@ import java.util.List;
  * @param snapshotIndex the index of its newest snapshot, or 0
  * @param usableBytes how much room its disk has, or -1 if that is not known
  * @param warnings what an operator should look at, a sentence each
+ * @param unreadyReason why it is not {@linkplain RaftStatus#isReady ready}; empty if it is, or if its version does not say
+ * @param vitals early signs of trouble; {@link Vitals#UNKNOWN} if its version reports none
  */
 public record MemberReport(
         Member member,
@@ -32,11 +35,53 @@ public record MemberReport(
         long lastIndex,
         long snapshotIndex,
         long usableBytes,
-        List<String> warnings) {
+        List<String> warnings,
+        String unreadyReason,
+        Vitals vitals) {
 
     /** Copies the list. */
     public MemberReport {
         warnings = List.copyOf(warnings);
+    }
+
+    /** A report without readiness and vitals. */
+    public MemberReport(
+            Member member,
+            String silence,
+            String version,
+            long term,
+            long leader,
+            Duration leaderFor,
+            long commit,
+            long applied,
+            long lastIndex,
+            long snapshotIndex,
+            long usableBytes,
+            List<String> warnings) {
+        this(
+                member,
+                silence,
+                version,
+                term,
+                leader,
+                leaderFor,
+                commit,
+                applied,
+                lastIndex,
+                snapshotIndex,
+                usableBytes,
+                warnings,
+                "",
+                Vitals.UNKNOWN);
+    }
+
+    /**
+     * How many more voters may fail before commits stop; -1 if no leader is known or no majority answers.
+     *
+     * @param reports those of all members
+     */
+    public static int toleratedFailures(List<MemberReport> reports) {
+        return ClusterProblems.toleratedFailures(reports);
     }
 
     /**

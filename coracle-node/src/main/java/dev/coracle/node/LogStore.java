@@ -117,6 +117,14 @@ public interface LogStore extends AutoCloseable {
      */
     boolean hasSpace();
 
+    /**
+     * The last measured {@linkplain Disk#usableSpace free space} on the log's disk, for monitoring; {@link Long#MAX_VALUE} if
+     * it is unknown. May be called by any thread, and must not block.
+     */
+    default long usableBytes() {
+        return Long.MAX_VALUE;
+    }
+
     /** The number of syncs so far. May be called by any thread. */
     long syncs();
 

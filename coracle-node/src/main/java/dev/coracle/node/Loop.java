@@ -88,6 +88,8 @@ final class Loop extends NodeAgent {
     private final CommitWatch commitWatch;
     private final Candidacy candidacy;
     private final Readiness readiness;
+    private final PeerWatch peers;
+    private final UnappliedAge unappliedAge = new UnappliedAge();
 
     private volatile Runnable help = this::wake;
 
@@ -159,6 +161,7 @@ final class Loop extends NodeAgent {
         this.commitWatch = new CommitWatch(config, raw, standing, log);
         this.candidacy = new Candidacy(config, raw, log, health);
         this.readiness = new Readiness(config, standing, ticks, log, health);
+        this.peers = new PeerWatch(config, standing);
         if (recovered.index() > 0) {
             applier.restore(recovered);
         }
@@ -219,6 +222,7 @@ final class Loop extends NodeAgent {
         flush();
         open.endTurn(nowNanos);
         readiness.update();
+        peers.update();
         standing.publish();
         return work;
     }
@@ -394,6 +398,7 @@ final class Loop extends NodeAgent {
         }
         for (int i = 0; i < due; i++) {
             ticks.pass();
+            peers.tick();
             health.tick();
             commitWatch.tick();
             candidacy.tick();
@@ -412,6 +417,7 @@ final class Loop extends NodeAgent {
         }
         handover.offerLeadership(fault == null ? commitWatch.fault() : fault);
         reads.dropEnded();
+        unappliedAge.update(standing.leaderCommit(), standing.applied(), nowNanos);
         return due;
     }
 
@@ -441,6 +447,7 @@ final class Loop extends NodeAgent {
                 }
             } else {
                 raw.reportUnreachable(report.from());
+                observer.onSendFailed(report.from());
             }
         }
         boolean heard = false;
@@ -450,6 +457,7 @@ final class Loop extends NodeAgent {
                 break;
             }
             count++;
+            peers.received(message, turnNanos);
             // Dropping an append is safe, and keeps the heartbeats behind it from waiting for the disk.
             boolean lost = message instanceof Message.Append && !writes.hasRoomForEntries();
             if (!lost
@@ -563,6 +571,7 @@ final class Loop extends NodeAgent {
 
     private NodeStatus status() {
         String fault = health.fault();
+        long usableBytes = store.usableBytes();
         return new NodeStatus(
                 raw.status(),
                 log.firstIndex(),
@@ -575,7 +584,12 @@ final class Loop extends NodeAgent {
                 standing.leaderCommit(),
                 proposals.size(),
                 writes.hasRoom() ? readiness.obstacle(snapshots.newest().index()) : "its disk does not keep up",
-                fault == null ? List.of() : List.of(fault));
+                fault == null ? List.of() : List.of(fault),
+                new Vitals(
+                        peers.silentPeers(),
+                        peers.toleratedFailures(),
+                        unappliedAge.update(standing.leaderCommit(), standing.applied(), turnNanos),
+                        usableBytes == Long.MAX_VALUE ? -1 : usableBytes));
     }
 
     /**
@@ -800,6 +814,7 @@ final class Loop extends NodeAgent {
         }
         transport.send(group, Candidacy.outgoing(writes.hasDurableState() ? message : promise.withheld(message)));
         sent = true;
+        peers.sent(message, turnNanos);
         if (message instanceof Message.Heartbeat) {
             sendNote(message.to(), notes.forFollower(message.to()));
         } else if (message instanceof Message.HeartbeatReply) {

@@ -20,6 +20,7 @@ import java.util.List;
  * @param unreadyReason why the node is not ready; empty if it knows a leader, awaits no snapshot, and stores and applies
  *     committed entries within three election timeouts
  * @param warnings what keeps the node from serving as a leader: its disk is full or hangs, or its state machine hangs
+ * @param vitals early signs of trouble
  */
 public record NodeStatus(
         Status raft,
@@ -33,7 +34,8 @@ public record NodeStatus(
         long leaderCommit,
         int pendingProposals,
         String unreadyReason,
-        List<String> warnings) {
+        List<String> warnings,
+        Vitals vitals) {
     /** Copies the list. */
     public NodeStatus {
         warnings = List.copyOf(warnings);
@@ -63,7 +65,8 @@ public record NodeStatus(
                 leaderCommit,
                 pendingProposals,
                 "",
-                List.of());
+                List.of(),
+                Vitals.UNKNOWN);
     }
 
     /** The status of a node that has heard of no leader's commit index, and has no proposals. */

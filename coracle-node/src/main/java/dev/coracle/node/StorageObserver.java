@@ -110,4 +110,20 @@ public interface StorageObserver {
      * @param from the leader
      */
     default void onSnapshotReceived(long from) {}
+
+    /**
+     * A member has acknowledged entries of this leader. One append per member is timed at a time.
+     *
+     * @param nanos the round trip, including the member's sync
+     */
+    default void onReplicated(long to, long nanos) {}
+
+    /** The transport has dropped messages to a member. It may report a whole outage only once. */
+    default void onSendFailed(long to) {}
+
+    /**
+     * A member has become {@linkplain Vitals#silentPeers silent}, or answers again. Only a leader notices that, and it starts
+     * afresh in each term.
+     */
+    default void onPeerSilent(long peer, boolean silent) {}
 }

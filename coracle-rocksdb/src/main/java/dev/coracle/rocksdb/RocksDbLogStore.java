@@ -452,6 +452,11 @@ public final class RocksDbLogStore implements LogStore {
     }
 
     @Override
+    public long usableBytes() {
+        return usableBytes;
+    }
+
+    @Override
     public boolean hasSpace() {
         return failure == null && usableBytes >= options.lowSpaceBytes();
     }

@@ -112,6 +112,10 @@ final class Housekeeping implements Agent {
         return usableBytes >= needed;
     }
 
+    long usableBytes() {
+        return usableBytes;
+    }
+
     /** Tells whether a segment is prepared. */
     boolean isReady() {
         return ready.get() != null;

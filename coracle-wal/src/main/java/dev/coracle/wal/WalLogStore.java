@@ -563,6 +563,11 @@ public final class WalLogStore implements LogStore {
     }
 
     @Override
+    public long usableBytes() {
+        return housekeeping.usableBytes();
+    }
+
+    @Override
     public boolean hasSpace() {
         return failure == null && housekeeping.hasSpace();
     }

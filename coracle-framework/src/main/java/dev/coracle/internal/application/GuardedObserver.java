@@ -85,6 +85,21 @@ public final class GuardedObserver implements StorageObserver {
         report(observer -> observer.onSnapshotReceived(from));
     }
 
+    @Override
+    public void onReplicated(long to, long nanos) {
+        report(observer -> observer.onReplicated(to, nanos));
+    }
+
+    @Override
+    public void onSendFailed(long to) {
+        report(observer -> observer.onSendFailed(to));
+    }
+
+    @Override
+    public void onPeerSilent(long peer, boolean silent) {
+        report(observer -> observer.onPeerSilent(peer, silent));
+    }
+
     private void report(Consumer<StorageObserver> event) {
         try {
             ApplicationCode.run(event, target);

@@ -63,6 +63,10 @@ public final class ByteReader {
         return value;
     }
 
+    public boolean hasMore() {
+        return in.hasRemaining();
+    }
+
     /** Reads all remaining bytes. */
     public byte[] rest() {
         byte[] value = new byte[in.remaining()];

@@ -70,6 +70,7 @@ public final class ActivityCounters {
                 leaderChanges,
                 failed,
                 failedReads.get(),
-                status.unreadyReason());
+                status.unreadyReason(),
+                status.vitals());
     }
 }

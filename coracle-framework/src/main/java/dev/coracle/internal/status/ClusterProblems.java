@@ -3,7 +3,9 @@ package dev.coracle.internal.status;
 import dev.coracle.Member;
 import dev.coracle.MemberReport;
 import dev.coracle.internal.base.Ids;
+import dev.coracle.node.Vitals;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -33,6 +35,26 @@ public final class ClusterProblems {
         return List.copyOf(problems.found);
     }
 
+    /** The spare voters among those that answer, or fewer if the leader says so. */
+    public static int toleratedFailures(List<MemberReport> reports) {
+        List<MemberReport> voters =
+                reports.stream().filter(ClusterProblems::isVoter).toList();
+        int spare = (int) voters.stream().filter(MemberReport::isAnswered).count() - (voters.size() / 2 + 1);
+        if (spare < 0 || reports.stream().allMatch(report -> report.leader() == 0)) {
+            return -1;
+        }
+        int byLeader = leaderVitals(reports).toleratedFailures();
+        return byLeader < 0 ? spare : Math.min(spare, byLeader);
+    }
+
+    private static Vitals leaderVitals(List<MemberReport> reports) {
+        return reports.stream()
+                .filter(report -> report.leader() == report.member().id())
+                .max(Comparator.comparingLong(MemberReport::term))
+                .map(MemberReport::vitals)
+                .orElse(Vitals.UNKNOWN);
+    }
+
     private void checkLeader() {
         Map<Long, String> followers = new TreeMap<>(reports.stream()
                 .filter(report -> report.leader() != 0)
@@ -55,6 +77,12 @@ public final class ClusterProblems {
         for (MemberReport report : reports) {
             if (!report.isAnswered()) {
                 found.add(Ids.nameOf(report.member().id()) + " does not answer: " + report.silence());
+                unreachable += isVoter(report) ? 1 : 0;
+            } else if (leaderVitals(reports)
+                    .silentPeers()
+                    .contains(report.member().id())) {
+                found.add(Ids.nameOf(report.member().id())
+                        + " runs, but its replies do not reach the leader: check the network between them");
                 unreachable += isVoter(report) ? 1 : 0;
             }
         }

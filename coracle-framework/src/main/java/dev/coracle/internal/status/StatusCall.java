@@ -9,6 +9,7 @@ import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.Calls;
+import dev.coracle.node.Vitals;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,7 +58,9 @@ public final class StatusCall {
                 status.lastIndex(),
                 status.snapshotIndex(),
                 usableBytes,
-                status.warnings());
+                status.warnings(),
+                status.activity().unreadyReason(),
+                status.activity().vitals());
     }
 
     /** Encodes a report without its member, which the requester already knows. */
@@ -74,6 +77,12 @@ public final class StatusCall {
                 .int64(report.usableBytes())
                 .int32(report.warnings().size());
         report.warnings().forEach(out::text);
+        Vitals vitals = report.vitals();
+        out.text(report.unreadyReason())
+                .ids(vitals.silentPeers())
+                .int32(vitals.toleratedFailures())
+                .int64(vitals.unappliedAge().toMillis())
+                .int64(vitals.usableBytes());
         return out.toByteArray();
     }
 
@@ -93,6 +102,17 @@ public final class StatusCall {
         for (int i = in.count("warnings", Integer.BYTES); i > 0; i--) {
             warnings.add(in.text("warning"));
         }
+        // The replies of older versions end here.
+        String unreadyReason = "";
+        Vitals vitals = Vitals.UNKNOWN;
+        if (in.hasMore()) {
+            unreadyReason = in.text("unreadyReason");
+            vitals = new Vitals(
+                    in.ids("silentPeers"),
+                    in.int32("toleratedFailures"),
+                    Duration.ofMillis(in.int64("unappliedAge")),
+                    in.int64("usableBytes"));
+        }
         return new MemberReport(
                 member,
                 "",
@@ -105,6 +125,8 @@ public final class StatusCall {
                 lastIndex,
                 snapshotIndex,
                 usableBytes,
-                warnings);
+                warnings,
+                unreadyReason,
+                vitals);
     }
 }

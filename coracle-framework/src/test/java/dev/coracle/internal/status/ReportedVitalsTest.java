@@ -1,0 +1,53 @@
+package dev.coracle.internal.status;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.coracle.Member;
+import dev.coracle.MemberReport;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.node.Vitals;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class ReportedVitalsTest {
+    /** The reply of an older version, which knows node 1 as the leader of term 1. */
+    private static final String OLDER = "00000000" + "0000000000000001".repeat(7) + "ffffffffffffffff" + "00000000";
+
+    private static final String VITALS =
+            "0000000178" + "000000010000000000000003" + "00000000" + "00000000000007d0" + "0000000000000009";
+
+    private static MemberReport report(long id, String hex) throws MalformedException {
+        return StatusCall.decode(Member.voter(id, "host:" + id), HexFormat.of().parseHex(hex));
+    }
+
+    @Test
+    void followTheFieldsOfOlderVersions() throws Exception {
+        MemberReport report = report(1, OLDER + VITALS);
+        assertThat(report.unreadyReason()).isEqualTo("x");
+        assertThat(report.vitals()).isEqualTo(new Vitals(List.of(3L), 0, Duration.ofSeconds(2), 9));
+        assertThat(HexFormat.of().formatHex(StatusCall.encode(report))).startsWith(OLDER + VITALS);
+        assertThat(report(1, OLDER).vitals()).isEqualTo(Vitals.UNKNOWN);
+    }
+
+    @Test
+    void revealAMemberThatOnlyTheLeaderMisses() throws Exception {
+        List<MemberReport> reports = List.of(report(1, OLDER + VITALS), report(2, OLDER), report(3, OLDER));
+        assertThat(MemberReport.toleratedFailures(reports)).isZero();
+        assertThat(MemberReport.problems(reports)).anyMatch(problem -> problem.startsWith("node 3 runs, but"));
+    }
+
+    @Test
+    void areNotNeededToCountToleratedFailures() throws Exception {
+        MemberReport leader = report(1, OLDER);
+        MemberReport second = StatusCall.silent(Member.voter(2, "host:2"), "down");
+        MemberReport third = StatusCall.silent(Member.voter(3, "host:3"), "down");
+        assertThat(MemberReport.toleratedFailures(List.of(leader, report(2, OLDER), report(3, OLDER))))
+                .isOne();
+        assertThat(MemberReport.toleratedFailures(List.of(leader, report(2, OLDER), third)))
+                .isZero();
+        assertThat(MemberReport.toleratedFailures(List.of(leader, second, third)))
+                .isEqualTo(-1);
+    }
+}
