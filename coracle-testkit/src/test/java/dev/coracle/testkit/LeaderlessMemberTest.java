@@ -1,13 +1,16 @@
 package dev.coracle.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import dev.coracle.Codec;
+import dev.coracle.Consistency;
 import dev.coracle.Raft;
+import dev.coracle.RaftException;
 import dev.coracle.StateMachine;
 import java.io.InputStream;
 import java.time.Duration;
@@ -29,6 +32,33 @@ class LeaderlessMemberTest {
 
         @Override
         public void restore(InputStream in) {}
+    }
+
+    @Test
+    void aReadWaitsForTheFirstLeaderUntilItsDeadline() {
+        Duration patience = Duration.ofSeconds(30);
+        try (SimulatedCluster<String, Void> cluster = new SimulatedCluster<>(
+                5, Nothing::new, Codec.utf8(), Codec.nothing(), builder -> builder.segmentBytes(16_384))) {
+            for (int host = 0; host < 3; host++) {
+                cluster.addHost();
+            }
+            cluster.startFirst(0, 3);
+            assertThat(cluster.runUntil(() -> cluster.member(0) != null, patience))
+                    .isTrue();
+            var brief = cluster.member(0).read(Consistency.LINEARIZABLE, machine -> 1, Duration.ofSeconds(2));
+            var patient = cluster.member(0).read(Consistency.LINEARIZABLE, machine -> 1, patience);
+
+            cluster.run(Duration.ofSeconds(1));
+            assertThat(brief).isNotDone();
+            cluster.run(Duration.ofSeconds(2));
+            assertThat(RaftException.of(catchThrowable(() -> brief.getNow(0))).kind())
+                    .isEqualTo(RaftException.Kind.NO_LEADER);
+
+            cluster.startFirst(1, 3);
+            cluster.startFirst(2, 3);
+            assertThat(cluster.runUntil(patient::isDone, patience)).isTrue();
+            assertThat(patient).isCompletedWithValue(1);
+        }
     }
 
     /** The warnings come less and less often, and name who is missing. */

@@ -76,20 +76,29 @@ public final class Reads<S> {
         long deadlineNanos = requests.deadline(timeout);
         Promise<T> promise = requests.newPromise();
         PendingRequests.Request<T> pending = requests.newRead(promise);
-        if (!pending.tryAdmit()) {
-            return promise;
+        if (pending.tryAdmit()) {
+            start(
+                    request,
+                    deadlineNanos,
+                    new LocalRead<S, T>(
+                            machine, query, deadlineNanos, requests.route().overruns(), pending));
         }
-        RaftNode running = node.get();
-        if (running == null) {
-            pending.failed(node.notRunning());
-            return promise;
-        }
-        request.start(
-                running,
-                deadlineNanos,
-                new LocalRead<S, T>(
-                        machine, query, deadlineNanos, requests.route().overruns(), pending));
         return promise;
+    }
+
+    /** Starts a read as soon as there is a node. A first member has none until the others have confirmed its id. */
+    private void start(ReadRequest request, long deadlineNanos, Reply<Long> reply) {
+        RaftNode running = node.get();
+        if (running != null) {
+            request.start(running, deadlineNanos, reply);
+            return;
+        }
+        long leftNanos = deadlineNanos - timing.nanoTime();
+        if (leftNanos <= 0 || node.hasStopped()) {
+            reply.failed(node.notRunning());
+        } else {
+            timer.schedule(() -> start(request, deadlineNanos, reply), Math.min(leftNanos, timing.tickNanos()));
+        }
     }
 
     @SuppressWarnings("NullAway") // NullAway does not know that a Void is always null.
