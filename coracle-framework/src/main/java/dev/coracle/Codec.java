@@ -1,6 +1,8 @@
 package dev.coracle;
 
 import dev.coracle.internal.records.EnumType;
+import dev.coracle.internal.records.NullableCodec;
+import dev.coracle.internal.records.PlainCodec;
 import dev.coracle.internal.records.RecordCodec;
 import dev.coracle.internal.records.ValueReader;
 import dev.coracle.internal.records.ValueWriter;
@@ -9,7 +11,6 @@ import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
@@ -35,7 +36,7 @@ public interface Codec<T extends @Nullable Object> {
 
     /** Texts, as UTF-8. Unpaired surrogates and bytes that are no UTF-8 are refused. */
     static Codec<String> utf8() {
-        return new Codec<>() {
+        return new PlainCodec<>() {
             @Override
             public byte[] encode(String value) {
                 try {
@@ -65,7 +66,7 @@ public interface Codec<T extends @Nullable Object> {
 
     /** Numbers of 64 bits, as eight bytes with the highest first. */
     static Codec<Long> int64() {
-        return new Codec<>() {
+        return new PlainCodec<>() {
             @Override
             public byte[] encode(Long value) {
                 return ByteBuffer.allocate(Long.BYTES).putLong(value).array();
@@ -83,7 +84,7 @@ public interface Codec<T extends @Nullable Object> {
 
     /** Bytes as they are, copied each way. */
     static Codec<byte[]> bytes() {
-        return new Codec<>() {
+        return new PlainCodec<>() {
             @Override
             public byte[] encode(byte[] value) {
                 return value.clone();
@@ -146,51 +147,33 @@ public interface Codec<T extends @Nullable Object> {
 
     /** Numbers of 32 bits, as four bytes with the highest first. */
     static Codec<Integer> int32() {
-        return of(value -> ByteBuffer.allocate(Integer.BYTES).putInt(value).array(), bytes -> {
-            if (bytes.length != Integer.BYTES) {
-                throw new IllegalArgumentException("number: " + bytes.length + " bytes, must be " + Integer.BYTES);
-            }
-            return ByteBuffer.wrap(bytes).getInt();
-        });
+        return PlainCodec.of(
+                value -> ByteBuffer.allocate(Integer.BYTES).putInt(value).array(), bytes -> {
+                    if (bytes.length != Integer.BYTES) {
+                        throw new IllegalArgumentException(
+                                "number: " + bytes.length + " bytes, must be " + Integer.BYTES);
+                    }
+                    return ByteBuffer.wrap(bytes).getInt();
+                });
     }
 
     /** The constants of an enum, as their names in UTF-8: the order of the constants may change, a name must not. */
     static <E extends Enum<E>> Codec<E> enums(Class<E> type) {
         EnumType constants = new EnumType(type);
-        return of(
+        return PlainCodec.of(
                 constant -> utf8().encode(constant.name()),
                 bytes -> type.cast(constants.constant(utf8().decode(bytes))));
     }
 
     /** Values or {@code null}: no bytes for {@code null}, else a 1 and the bytes of the value. */
     static <T> Codec<@Nullable T> nullable(Codec<T> codec) {
-        Objects.requireNonNull(codec, "codec");
-        return of(
-                value -> {
-                    if (value == null) {
-                        return new byte[0];
-                    }
-                    byte[] bytes = codec.encode(value);
-                    byte[] marked = new byte[1 + bytes.length];
-                    marked[0] = 1;
-                    System.arraycopy(bytes, 0, marked, 1, bytes.length);
-                    return marked;
-                },
-                bytes -> {
-                    if (bytes.length == 0) {
-                        return null;
-                    }
-                    if (bytes[0] != 1) {
-                        throw new IllegalArgumentException("nullable: its first byte " + bytes[0] + " must be 1");
-                    }
-                    return codec.decode(Arrays.copyOfRange(bytes, 1, bytes.length));
-                });
+        return new NullableCodec<>(Objects.requireNonNull(codec, "codec"));
     }
 
     /** Lists, as the bytes of one element after the other. A list that was decoded belongs to the caller. */
     static <T extends @Nullable Object> Codec<List<T>> list(Codec<T> element) {
         Objects.requireNonNull(element, "element");
-        return of(
+        return PlainCodec.of(
                 values -> {
                     ValueWriter out = new ValueWriter();
                     values.forEach(value -> out.bytes(element.encode(value)));

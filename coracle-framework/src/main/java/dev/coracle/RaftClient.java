@@ -3,6 +3,7 @@ package dev.coracle;
 import dev.coracle.internal.base.HostAndPort;
 import dev.coracle.internal.client.ClientOrigin;
 import dev.coracle.internal.client.ClientRoute;
+import dev.coracle.internal.client.ResultUnwrapper;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.command.SessionWindow;
 import dev.coracle.internal.future.CallbackDispatcher;
@@ -159,7 +160,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
         commands = new CommandSender<>(
                 new CommandSender.Options<>(
                         builder.commands,
-                        builder.results,
+                        ResultUnwrapper.around(builder.results, route.cluster()),
                         builder.commandCheck,
                         NativeFormat.INSTANCE,
                         world.random()::nextLong,
@@ -171,7 +172,13 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
                         builder.requestTimeout));
     }
 
-    /** Begins to configure a client for a cluster whose members have the same codecs. */
+    /**
+     * Begins to configure a client for a cluster whose members have the same codecs.
+     *
+     * <p>Members announce if their result codec is {@link Codec#nullable}, as it is by default with Spring Boot. The client
+     * then unwraps results for the other built-in codecs. Your own codec, including one of {@link Codec#of}, always gets the
+     * bytes as they were sent. Members of older versions announce nothing: use {@code Codec.nullable} with them.
+     */
     public static <C, R extends @Nullable Object> Builder<C, R> builder(Codec<C> commands, Codec<R> results) {
         return new Builder<>(commands, results);
     }

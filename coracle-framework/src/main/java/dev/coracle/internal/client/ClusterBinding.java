@@ -35,7 +35,8 @@ public final class ClusterBinding {
     private static final Duration FIRST_CALL_TIMEOUT = Duration.ofSeconds(5);
 
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(3);
-    private static final MemberList NO_MEMBERS = new MemberList(RawNode.NONE, List.of(), ClusterIdentity.UNKNOWN);
+    private static final MemberList NO_MEMBERS =
+            new MemberList(RawNode.NONE, List.of(), ClusterIdentity.UNKNOWN, false);
 
     /** The member list that an address returned, and the id of the cluster that was called. */
     record MembersReply(long clusterId, String address, MemberList list) {
@@ -57,6 +58,7 @@ public final class ClusterBinding {
 
     private volatile long id;
     private volatile MemberList members = NO_MEMBERS;
+    private volatile boolean wrapsResults;
     private String name;
     private long replyCount;
 
@@ -75,6 +77,11 @@ public final class ClusterBinding {
 
     MemberList members() {
         return members;
+    }
+
+    /** Whether results are wrapped by {@code Codec.nullable}, as last announced. Any thread may call. */
+    boolean wrapsResults() {
+        return wrapsResults;
     }
 
     /** Returns whether the client would still accept any cluster that answered at this address. */
@@ -159,6 +166,9 @@ public final class ClusterBinding {
             return false;
         }
         replyCount++;
+        if (!list.isFromOlderMember()) {
+            wrapsResults = list.wrapsResults();
+        }
         if (name.isEmpty()) {
             name = list.cluster().name();
         }

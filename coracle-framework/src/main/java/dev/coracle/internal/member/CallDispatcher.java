@@ -111,7 +111,8 @@ final class CallDispatcher implements CallHandler {
                         ClusterIdentity cluster = new ClusterIdentity(
                                 directory.member().clusterId(),
                                 directory.member().clusterName());
-                        responder.answer(new MemberList(node.leader(), view.members(), cluster).encode());
+                        responder.answer(
+                                new MemberList(node.leader(), view.members(), cluster, tasks.wrapsResults()).encode());
                     } else {
                         responder.refuse("a cluster of raft-rs's dialect does not support this kind of client");
                     }

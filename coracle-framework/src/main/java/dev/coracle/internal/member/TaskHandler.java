@@ -20,6 +20,7 @@ import dev.coracle.internal.membership.RemoveTask;
 import dev.coracle.internal.membership.ReserveIdTask;
 import dev.coracle.internal.membership.RoleChangeTask;
 import dev.coracle.internal.membership.TransferTask;
+import dev.coracle.internal.records.NullableCodec;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.MemberRoute;
 import dev.coracle.internal.request.SessionReply;
@@ -58,6 +59,11 @@ final class TaskHandler<C, R extends @Nullable Object> {
         this.node = node;
         this.context = context;
         this.route = route;
+    }
+
+    /** Whether the results in replies are wrapped by {@code Codec.nullable}. */
+    boolean wrapsResults() {
+        return settings.results instanceof NullableCodec;
     }
 
     void handle(long from, int kind, ByteReader in, Responder responder) throws MalformedException {

@@ -13,8 +13,9 @@ import java.util.List;
  *
  * @param leader the leader's id, or {@link RawNode#NONE} if unknown
  * @param cluster {@link ClusterIdentity#UNKNOWN} from older members, which do not send it
+ * @param wrapsResults whether the member's result codec is {@code Codec.nullable}; older members do not send it
  */
-public record MemberList(long leader, List<Member> members, ClusterIdentity cluster) {
+public record MemberList(long leader, List<Member> members, ClusterIdentity cluster, boolean wrapsResults) {
     private static final Member.Role[] ROLES = {Member.Role.LEADER, Member.Role.VOTER, Member.Role.LEARNER};
 
     /** The minimum size of an encoded member: id, role and address length. */
@@ -38,7 +39,7 @@ public record MemberList(long leader, List<Member> members, ClusterIdentity clus
         for (Member member : members) {
             out.int64(member.id()).int8(List.of(ROLES).indexOf(member.role())).text(member.address());
         }
-        return out.int64(cluster.id()).text(cluster.name()).toByteArray();
+        return out.int64(cluster.id()).text(cluster.name()).bool(wrapsResults).toByteArray();
     }
 
     /** Ignores trailing bytes, which later versions may add. */
@@ -61,6 +62,7 @@ public record MemberList(long leader, List<Member> members, ClusterIdentity clus
         ClusterIdentity cluster = rest.length == 0
                 ? ClusterIdentity.UNKNOWN
                 : new ClusterIdentity(tail.int64("clusterId"), tail.text("clusterName"));
-        return new MemberList(leader, List.copyOf(members), cluster);
+        boolean wrapsResults = rest.length > 0 && tail.bool("wrapsResults");
+        return new MemberList(leader, List.copyOf(members), cluster, wrapsResults);
     }
 }

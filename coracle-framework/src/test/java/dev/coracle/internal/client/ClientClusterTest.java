@@ -104,7 +104,7 @@ class ClientClusterTest {
 
     /** Older members end their list before the cluster's id and name. */
     private static byte[] older(int kind, byte[] answer) {
-        int tail = new ByteWriter().int64(0).text("default").toByteArray().length;
+        int tail = new ByteWriter().int64(0).text("default").toByteArray().length + 1;
         return kind == CallKind.MEMBERS ? Arrays.copyOf(answer, answer.length - tail) : answer;
     }
 

@@ -1,0 +1,41 @@
+package dev.coracle.internal.client;
+
+import dev.coracle.Codec;
+import dev.coracle.internal.records.PlainCodec;
+import dev.coracle.internal.records.RecordCodec;
+import org.jspecify.annotations.Nullable;
+
+/** A client's result codec that removes the wrapping of {@link Codec#nullable} if the members announce it. */
+public final class ResultUnwrapper<R extends @Nullable Object> implements Codec<R> {
+    private final Codec<R> plain;
+    private final Codec<R> wrapped;
+    private final ClusterBinding cluster;
+
+    @SuppressWarnings("NullAway") // A result is null only if the state machine returned null.
+    private ResultUnwrapper(Codec<R> plain, ClusterBinding cluster) {
+        this.plain = plain;
+        this.wrapped = Codec.nullable(plain);
+        this.cluster = cluster;
+    }
+
+    /** Adapts only the codecs that are known not to unwrap. An application's codec may do that itself. */
+    public static <R extends @Nullable Object> Codec<R> around(Codec<R> results, ClusterBinding cluster) {
+        return results instanceof PlainCodec || results instanceof RecordCodec
+                ? new ResultUnwrapper<>(results, cluster)
+                : results;
+    }
+
+    @Override
+    public byte[] encode(R value) {
+        return current().encode(value);
+    }
+
+    @Override
+    public R decode(byte[] bytes) {
+        return current().decode(bytes);
+    }
+
+    private Codec<R> current() {
+        return cluster.wrapsResults() ? wrapped : plain;
+    }
+}

@@ -1,0 +1,47 @@
+package dev.coracle.internal.records;
+
+import dev.coracle.Codec;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/** The implementation of {@link Codec#nullable}. */
+public final class NullableCodec<T> implements Codec<@Nullable T> {
+    private final Codec<T> values;
+
+    /** The same codec, reporting every decoding failure as an {@link IllegalArgumentException}. */
+    private final Codec<T> guarded;
+
+    public NullableCodec(Codec<T> values) {
+        this.values = values;
+        this.guarded = Codec.of(values::encode, values::decode);
+    }
+
+    /** The codec of the values that are not null. */
+    public Codec<T> values() {
+        return values;
+    }
+
+    @Override
+    public byte[] encode(@Nullable T value) {
+        if (value == null) {
+            return new byte[0];
+        }
+        byte[] bytes = values.encode(value);
+        byte[] marked = new byte[1 + bytes.length];
+        marked[0] = 1;
+        System.arraycopy(bytes, 0, marked, 1, bytes.length);
+        return marked;
+    }
+
+    @Override
+    @SuppressWarnings("NullAway") // The checker does not see that this codec's values may be null.
+    public @Nullable T decode(byte[] bytes) {
+        if (bytes.length == 0) {
+            return null;
+        }
+        if (bytes[0] != 1) {
+            throw new IllegalArgumentException("nullable: its first byte " + bytes[0] + " must be 1");
+        }
+        return guarded.decode(Arrays.copyOfRange(bytes, 1, bytes.length));
+    }
+}

@@ -1,0 +1,75 @@
+package dev.coracle;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.InputStream;
+import java.util.Arrays;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class WrappedResultsTest {
+    /** Returns each command, or null for "null". */
+    private static final class Echo implements QueryableStateMachine<String, String> {
+        @Override
+        public String apply(String command) {
+            return query(command);
+        }
+
+        @Override
+        public String query(String question) {
+            return question.equals("null") ? null : question;
+        }
+
+        @Override
+        public PinnedState snapshot() {
+            return out -> {};
+        }
+
+        @Override
+        public void restore(InputStream in) {}
+    }
+
+    @Test
+    void resultsAreUnwrappedExactlyOnce() throws Exception {
+        Codec<String> nullable = Codec.nullable(Codec.utf8());
+        Codec<String> unwrapsItself = Codec.of(
+                nullable::encode,
+                bytes -> bytes.length == 0 ? null : Codec.utf8().decode(Arrays.copyOfRange(bytes, 1, bytes.length)));
+        try (Raft<String, String, Echo> member = start(nullable)) {
+            for (Codec<String> results : List.of(Codec.utf8(), nullable, unwrapsItself)) {
+                assertEchoes(member, results);
+            }
+        }
+    }
+
+    @Test
+    void aResultThatOnlyLooksWrappedIsUnchanged() throws Exception {
+        try (Raft<String, String, Echo> member = start(Codec.utf8())) {
+            assertEchoes(member, Codec.utf8());
+        }
+    }
+
+    private static Raft<String, String, Echo> start(Codec<String> results) throws Exception {
+        return Raft.builder(new Echo(), Codec.utf8(), results)
+                .raftAddress("127.0.0.1:0")
+                .inMemory()
+                .start();
+    }
+
+    private static void assertEchoes(Raft<String, String, Echo> member, Codec<String> results) {
+        try (RaftClient<String, String> client = RaftClient.builder(Codec.utf8(), results)
+                .addresses(member.raftAddress())
+                .requestTimeout(Cluster.PATIENCE)
+                .open()) {
+            for (String text : Arrays.asList("hello", "\1hello", "", null)) {
+                String command = String.valueOf(text);
+                assertThat(client.propose(command).join()).isEqualTo(text);
+                assertThat(client.query(command).join()).isEqualTo(text);
+                ClientSession<String, String> session = client.openSession().join();
+                assertThat(session.propose(command).join()).isEqualTo(text);
+                assertThat(client.session(session.id(), 1).propose(command).join())
+                        .isEqualTo(text);
+            }
+        }
+    }
+}
