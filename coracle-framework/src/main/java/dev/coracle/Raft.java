@@ -214,6 +214,28 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
         return engine.view().members();
     }
 
+    /** This member's {@link RaftBuilder#applicationVersion}. */
+    public int applicationVersion() {
+        return engine.versions().own().application();
+    }
+
+    /**
+     * The lowest application version of all members, learners included, as this member last heard it. It lags by up to
+     * three election timeouts and falls after a rollback; a member that has not answered yet counts with the required
+     * version. Use it to decide which features to offer, never inside {@code apply}.
+     */
+    public int lowestApplicationVersion() {
+        return engine.versions().lowestApplicationVersion();
+    }
+
+    /**
+     * The application version below which no member can start or join, as of the last entry that this member has applied.
+     * See {@link RaftBuilder#commandVersion}.
+     */
+    public int requiredApplicationVersion() {
+        return engine.versions().required().application();
+    }
+
     /**
      * What this member knows about itself. Waits for a turn of the node's loop, so it must not be called by a query or by
      * the state machine.

@@ -19,6 +19,7 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.ToIntFunction;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -300,10 +301,42 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
      * Whether there may be members of versions before client sessions, or this one may have to go back to such a version.
      * Then snapshots are written as those versions read them, unless there are sessions already, and a leader opens no
      * session. Such snapshots carry no hash of what was applied: members that have restarted from one are not compared with
-     * others over what came before. For the time of an upgrade; default false.
+     * others over what came before. No released version needs this; default false.
      */
     public RaftBuilder<C, R, S> olderMembers(boolean value) {
         settings.olderMembers = value;
+        return this;
+    }
+
+    /**
+     * The application's version. Raise it with each release that adds or changes commands, see {@link #commandVersion}. Not
+     * negative; default 0, which is also the version of members whose Coracle does not have this setting.
+     */
+    public RaftBuilder<C, R, S> applicationVersion(int value) {
+        settings.require(value >= 0, "applicationVersion", value, "must not be negative");
+        settings.applicationVersion = value;
+        return this;
+    }
+
+    /**
+     * Tells which {@link #applicationVersion} a command needs; by default 0, which every member has. Until all members run
+     * that version and answer, the command fails as {@link RaftException.Kind#REFUSED} with {@link
+     * RaftException.Certainty#RETRY}. Before the first such command is accepted, the cluster begins to require its version
+     * for good: older members can neither start nor join. The function must be fast and thread-safe. Native dialect only.
+     */
+    public RaftBuilder<C, R, S> commandVersion(ToIntFunction<? super C> value) {
+        settings.commandVersion = Objects.requireNonNull(value, "commandVersion");
+        return this;
+    }
+
+    /**
+     * Tells which {@linkplain MemberReport#level level of Coracle} a command needs, for commands that were introduced
+     * together with a Coracle release instead of an {@link #applicationVersion}; by default 0. A command of level 2 is refused
+     * while a member was last seen with level 1, and does not prevent a rollback. Higher levels work like {@link
+     * #commandVersion}.
+     */
+    public RaftBuilder<C, R, S> commandLevel(ToIntFunction<? super C> value) {
+        settings.commandLevel = Objects.requireNonNull(value, "commandLevel");
         return this;
     }
 

@@ -9,7 +9,9 @@ import dev.coracle.internal.command.SessionWindow;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.request.PendingRequests;
 import dev.coracle.internal.rpc.ClusterIdentity;
+import dev.coracle.internal.settings.Version;
 import dev.coracle.internal.state.NativeFormat;
+import dev.coracle.internal.version.VersionGate;
 import io.grpc.ChannelCredentials;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,6 +20,8 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,6 +58,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
         private int maxEntryBytes = 1 << 20;
         private long maxPendingBytes = 64 << 20;
         private Consumer<? super C> commandCheck = command -> {};
+        private Function<C, Version> needs = command -> Version.NONE;
 
         private Builder(Codec<C> commands, Codec<R> results) {
             this.commands = Objects.requireNonNull(commands, "commands");
@@ -125,6 +130,16 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
             return this;
         }
 
+        /**
+         * Tells which application version a command needs, like {@link RaftBuilder#commandVersion}. Set it if this client may
+         * be newer than the leader, which cannot know what a newer command needs.
+         */
+        public Builder<C, R> commandVersion(ToIntFunction<? super C> value) {
+            Objects.requireNonNull(value, "commandVersion");
+            needs = command -> Version.needed(0, value.applyAsInt(command));
+            return this;
+        }
+
         private static void require(boolean holds, String setting, Object value, String rule) {
             if (!holds) {
                 throw new IllegalArgumentException(setting + ": " + value + " " + rule);
@@ -162,6 +177,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
                         builder.commands,
                         ResultUnwrapper.around(builder.results, route.cluster()),
                         builder.commandCheck,
+                        builder.needs,
                         NativeFormat.INSTANCE,
                         world.random()::nextLong,
                         builder.maxEntryBytes,
@@ -169,7 +185,8 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
                 new PendingRequests(
                         new ClientOrigin(route, new CallbackDispatcher(world.threads(), builder.callbackExecutor)),
                         builder.maxPendingBytes,
-                        builder.requestTimeout));
+                        builder.requestTimeout),
+                VersionGate.ofClient(route, route.cluster()::id));
     }
 
     /**

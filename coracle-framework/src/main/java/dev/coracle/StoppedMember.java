@@ -9,6 +9,8 @@ import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.directory.StoredMembers;
+import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.state.Envelope;
 import dev.coracle.internal.state.LogFormat;
 import dev.coracle.internal.state.MemberContext;
 import dev.coracle.internal.state.MemberTable;
@@ -171,11 +173,15 @@ public final class StoppedMember implements AutoCloseable {
         try (DataDirectory directory = lock(world.disk(), path, logStore)) {
             directory.beginRestore();
             FileSnapshotStore snapshots = FileSnapshotStore.open(world.disk(), directory.snapshots(), GROUP);
+            Version required;
             try (LogStore log = openLog(world.disk(), directory, snapshots, logStore)) {
-                fill(log, snapshots, reader);
+                required = fill(log, snapshots, reader);
             }
             long clusterId = newClusterId(world);
-            ClusterFile file = reader.head().toClusterFile(clusterId).inNewCluster(clusterId);
+            ClusterFile file = reader.head()
+                    .toClusterFile(clusterId)
+                    .inNewCluster(clusterId)
+                    .withFloor(required);
             try (LogStore log = openLog(world.disk(), directory, snapshots, logStore)) {
                 StoppedMember member = new StoppedMember(world, directory, file, snapshots, log);
                 member.commit(member.prepareChanges());
@@ -190,17 +196,22 @@ public final class StoppedMember implements AutoCloseable {
     /**
      * Writes what a backup holds. Its members but this one are left out, from the first entry on: they may run, and would be
      * called.
+     *
+     * @return the version that the backup requires
      */
-    private static void fill(LogStore log, SnapshotStore snapshots, Backup.Reader reader)
+    private static Version fill(LogStore log, SnapshotStore snapshots, Backup.Reader reader)
             throws IOException, StorageException {
         log.recover(GROUP);
         ConfState alone = ConfState.ofVoters(reader.head().id());
         SnapshotMetadata snapshot = new SnapshotMetadata(
                 reader.head().snapshot().index(), reader.head().snapshot().term(), alone);
+        Version[] required = {Version.NONE};
         if (snapshot.index() > 0) {
             try (SnapshotStore.Sink sink = snapshots.create(GROUP, snapshot)) {
                 InputStream data = reader.data();
-                SnapshotHead.read(data).with(alone).write(sink.data());
+                SnapshotHead head = SnapshotHead.read(data);
+                required[0] = head.table().required();
+                head.with(alone).write(sink.data());
                 data.transferTo(sink.data());
                 sink.commit();
             }
@@ -213,9 +224,11 @@ public final class StoppedMember implements AutoCloseable {
             boolean change = entry.type() != EntryType.NORMAL;
             Entry kept = change ? new Entry(entry.term(), entry.index(), EntryType.NORMAL, null) : entry;
             log.append(GROUP, HardState.EMPTY, List.of(kept));
+            required[0] = required[0].max(Envelope.RequireVersion.in(kept.data()));
         });
         log.append(GROUP, new HardState(term[0], 0, reader.head().lastIndex()), List.of());
         log.sync();
+        return required[0];
     }
 
     private static DataDirectory lock(Disk disk, Path path, @Nullable LogStoreFactory logStore)

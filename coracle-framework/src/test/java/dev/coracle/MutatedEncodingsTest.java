@@ -9,12 +9,14 @@ import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.membership.Ticket;
 import dev.coracle.internal.request.TaskCodec;
+import dev.coracle.internal.settings.Version;
 import dev.coracle.internal.state.Envelope;
 import dev.coracle.internal.state.HashChain;
 import dev.coracle.internal.state.MemberContext;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Sessions;
 import dev.coracle.internal.state.SnapshotHead;
+import dev.coracle.internal.version.VersionCall;
 import dev.coracle.node.Failure;
 import dev.coracle.node.FileDisk;
 import dev.coracle.node.StorageException;
@@ -81,6 +83,7 @@ class MutatedEncodingsTest {
                 new Envelope.ReserveId("localhost:1", 4).encode(),
                 new Envelope.RecordMember(1, "localhost:1", 3).encode(),
                 new Envelope.OpenSession(9).encode(),
+                new Envelope.RequireVersion(new Version(3, 2)).encode(),
                 new Envelope.CloseSession(session).encode(),
                 new Envelope.InSession(session, 8, 6, new byte[] {1, 2}).encode());
         for (byte[] sample : samples) {
@@ -109,6 +112,11 @@ class MutatedEncodingsTest {
     @Test
     void callsBetweenMembers() {
         Mutations mutations = new Mutations("calls", SEED);
+        mutate(
+                mutations,
+                new VersionCall.Answer(new Version(3, 2), "is busy").encode(),
+                ROUNDS,
+                VersionCall.Answer::decode);
         ByteWriter ticket = new ByteWriter();
         new Ticket(0x77, 3, 1, peers()).write(ticket);
         mutate(mutations, ticket.toByteArray(), ROUNDS, bytes -> Ticket.read(new ByteReader(bytes)));
@@ -139,7 +147,8 @@ class MutatedEncodingsTest {
                 List.of(new Member(1, "127.0.0.1:60061", Member.Role.VOTER)),
                 peers(),
                 confirmed,
-                new ClusterFile.Past(new TreeSet<>(List.of(4L)), 5));
+                new ClusterFile.Past(new TreeSet<>(List.of(4L)), 5),
+                new Version(3, 2));
         FileDisk disk = new FileDisk();
         sound.write(disk, directory);
         Path file = directory.resolve(ClusterFile.NAME);

@@ -42,6 +42,7 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages)
                         "rpc",
                         "local",
                         "request",
+                        "version",
                         "command",
                         "read",
                         "status",

@@ -73,7 +73,7 @@ final class MemberOptions {
             names = "--older-members",
             description =
                     "Others may run a version before client sessions, or this one may go back to it: snapshots are"
-                            + " written as such versions read them. For an upgrade.")
+                            + " written as such versions read them. No released version needs this.")
     private boolean olderMembers;
 
     @Option(
@@ -237,6 +237,8 @@ final class MemberOptions {
                 .snapshotInterval(config.snapshotInterval())
                 .clusterName(clusterName == null ? config.clusterName() : clusterName)
                 .olderMembers(olderMembers)
+                // Deletions and conditions came with level 2.
+                .commandLevel(command -> command instanceof Change ? 2 : 0)
                 .requireData(requireData)
                 .priority(priority)
                 .maxEntryBytes(maxEntryBytes)

@@ -73,9 +73,9 @@ public final class ApplicationCode {
      * @throws CommandRefusedException if the application refuses the command
      * @throws IllegalArgumentException if the codec or the check throws anything else
      */
-    public static <C> void check(byte[] command, Codec<C> codec, Consumer<? super C> check) {
+    public static <C, T> T check(byte[] command, Codec<C> codec, Function<C, T> check) {
         try {
-            check.accept(codec.decode(command));
+            return check.apply(codec.decode(command));
         } catch (CommandRefusedException refusal) {
             throw refusal;
         } catch (IllegalArgumentException malformed) {

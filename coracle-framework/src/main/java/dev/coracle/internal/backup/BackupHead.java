@@ -6,6 +6,7 @@ import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.settings.Version;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.SnapshotMetadata;
 import java.util.List;
@@ -55,7 +56,8 @@ public record BackupHead(
                 List.of(),
                 Ids.byId(),
                 Ids.byId(),
-                ClusterFile.Past.NONE);
+                ClusterFile.Past.NONE,
+                Version.NONE);
     }
 
     byte[] encode() {

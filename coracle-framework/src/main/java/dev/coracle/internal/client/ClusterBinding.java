@@ -71,7 +71,7 @@ public final class ClusterBinding {
     }
 
     /** The cluster's id, or 0 before the first reply. */
-    long id() {
+    public long id() {
         return id;
     }
 

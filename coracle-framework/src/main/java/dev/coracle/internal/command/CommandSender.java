@@ -10,9 +10,11 @@ import dev.coracle.internal.request.Attempt;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.PendingRequests;
 import dev.coracle.internal.request.SessionReply;
+import dev.coracle.internal.settings.Version;
 import dev.coracle.internal.state.Envelope;
 import dev.coracle.internal.state.LogFormat;
 import dev.coracle.internal.state.Sessions;
+import dev.coracle.internal.version.VersionGate;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.Check;
@@ -34,6 +36,7 @@ public final class CommandSender<C, R extends @Nullable Object> {
      * The settings for encoding and validating commands.
      *
      * @param check refuses a command by throwing {@link CommandRefusedException}
+     * @param needs returns the version that a command needs
      * @param nonces supplies the nonce of a new session's id
      * @param maxEntryBytes the maximum size of an encoded command
      * @param name maps a setting to its name in error messages
@@ -42,6 +45,7 @@ public final class CommandSender<C, R extends @Nullable Object> {
             Codec<C> commands,
             Codec<R> results,
             Consumer<? super C> check,
+            Function<C, Version> needs,
             LogFormat format,
             Supplier<Long> nonces,
             int maxEntryBytes,
@@ -49,10 +53,12 @@ public final class CommandSender<C, R extends @Nullable Object> {
 
     private final Options<C, R> options;
     private final PendingRequests requests;
+    private final VersionGate gate;
 
-    public CommandSender(Options<C, R> options, PendingRequests requests) {
+    public CommandSender(Options<C, R> options, PendingRequests requests, VersionGate gate) {
         this.options = options;
         this.requests = requests;
+        this.gate = gate;
     }
 
     public Duration timeout() {
@@ -74,9 +80,25 @@ public final class CommandSender<C, R extends @Nullable Object> {
             C command, Duration timeout, Function<byte[], LeaderTask<T>> task) {
         byte[] bytes = options.commands.encode(command);
         Failure refusal = refusal(command, bytes);
-        return refusal != null
-                ? requests.failed(requests.exception(refusal))
-                : requests.send(task.apply(options.format.wrap(bytes)), bytes.length, timeout);
+        if (refusal != null) {
+            return requests.failed(requests.exception(refusal));
+        }
+        LeaderTask<T> proposal = task.apply(options.format.wrap(bytes));
+        Version needed = options.needs.apply(command);
+        if (needed.isNone()) {
+            return requests.send(proposal, bytes.length, timeout);
+        }
+        long deadlineNanos = requests.deadline(timeout);
+        Promise<T> promise = requests.newPromise();
+        PendingRequests.Request<T> pending = requests.newCommand(promise, bytes.length);
+        if (pending.tryAdmit()) {
+            gate.pass(
+                    needed,
+                    deadlineNanos,
+                    pending,
+                    new Attempt<>(requests.route(), proposal, deadlineNanos, pending)::begin);
+        }
+        return promise;
     }
 
     public CompletableFuture<R> query(C query, Duration timeout) {
@@ -145,6 +167,7 @@ public final class CommandSender<C, R extends @Nullable Object> {
         if (refusal != null) {
             return requests.failed(requests.exception(refusal, window.mayBeUsed(window.next())));
         }
+        Version needed = options.needs.apply(command);
         long deadlineNanos = requests.deadline(timeout);
         Promise<R> promise = requests.newPromise();
         PendingRequests.Request<R> pending = requests.newCommand(promise, bytes.length);
@@ -174,12 +197,8 @@ public final class CommandSender<C, R extends @Nullable Object> {
                 pending.fail(requests.exception(failure, window.mayBeUsed(numbered.sequence())));
             }
         };
-        new Attempt<>(
-                        requests.route(),
-                        new SessionProposeTask<>(numbered.encode(), options.results),
-                        deadlineNanos,
-                        reply)
-                .begin();
+        LeaderTask<R> proposal = new SessionProposeTask<>(numbered.encode(), options.results);
+        gate.pass(needed, deadlineNanos, reply, new Attempt<>(requests.route(), proposal, deadlineNanos, reply)::begin);
         return promise;
     }
 }

@@ -1,14 +1,9 @@
 package dev.coracle.internal.command;
 
 import dev.coracle.Codec;
-import dev.coracle.internal.application.ApplicationCode;
 import dev.coracle.internal.bytes.ByteReader;
-import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.request.LeaderTask;
-import dev.coracle.internal.settings.Settings;
-import dev.coracle.internal.state.Envelope;
-import dev.coracle.internal.state.LogFormat;
 import org.jspecify.annotations.Nullable;
 
 /** A task that replicates an application command and returns the state machine's result. */
@@ -36,15 +31,5 @@ public abstract class CommandTask<R extends @Nullable Object> implements LeaderT
     @Override
     public final R readResult(ByteReader in) {
         return results.decode(in.rest());
-    }
-
-    /** Checks that every member will be able to apply entry data from the network, and returns the data. */
-    public static <C> byte[] checked(byte[] data, LogFormat format, Settings<C, ?, ?> settings)
-            throws MalformedException {
-        if (!(format.decode(data) instanceof Envelope.Command command)) {
-            throw new MalformedException("command", "must be an application command");
-        }
-        ApplicationCode.check(command.payload(), settings.commands, settings.commandCheck);
-        return data;
     }
 }

@@ -2,12 +2,8 @@ package dev.coracle.internal.command;
 
 import dev.coracle.Codec;
 import dev.coracle.internal.base.Replies;
-import dev.coracle.internal.bytes.ByteReader;
-import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.request.TaskContext;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.settings.Settings;
-import dev.coracle.internal.state.LogFormat;
 import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;
 
@@ -26,12 +22,6 @@ public final class ProposeTask<R extends @Nullable Object> extends CommandTask<R
     @Override
     public boolean isIdempotent() {
         return false;
-    }
-
-    /** Decodes a command from the network, and checks that every member will be able to decode it. */
-    public static <C, R extends @Nullable Object> ProposeTask<R> read(
-            ByteReader in, LogFormat format, Settings<C, R, ?> settings) throws MalformedException {
-        return new ProposeTask<>(checked(in.rest(), format, settings), settings.results);
     }
 
     @Override

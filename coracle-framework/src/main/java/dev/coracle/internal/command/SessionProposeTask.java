@@ -3,14 +3,10 @@ package dev.coracle.internal.command;
 import dev.coracle.Codec;
 import dev.coracle.internal.application.ApplicationCode;
 import dev.coracle.internal.base.Replies;
-import dev.coracle.internal.bytes.ByteReader;
-import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.request.Attempt;
 import dev.coracle.internal.request.SessionReply;
 import dev.coracle.internal.request.TaskContext;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.settings.Settings;
-import dev.coracle.internal.state.Envelope;
 import dev.coracle.internal.state.Sessions;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -20,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /** Replicates a command of a client's session. */
 public final class SessionProposeTask<R extends @Nullable Object> extends CommandTask<R> {
     /** @param data the command in its envelope */
-    SessionProposeTask(byte[] data, Codec<R> results) {
+    public SessionProposeTask(byte[] data, Codec<R> results) {
         super(data, results);
     }
 
@@ -37,17 +33,6 @@ public final class SessionProposeTask<R extends @Nullable Object> extends Comman
     @Override
     public boolean hasTryTimeout() {
         return true;
-    }
-
-    /** Decodes a command from the network, and checks that every member will be able to decode it. */
-    public static <C, R extends @Nullable Object> SessionProposeTask<R> read(ByteReader in, Settings<C, R, ?> settings)
-            throws MalformedException {
-        byte[] data = in.rest();
-        if (!(Envelope.decode(data) instanceof Envelope.InSession command)) {
-            throw new MalformedException("command", "must be a session command");
-        }
-        ApplicationCode.check(command.payload(), settings.commands, settings.commandCheck);
-        return new SessionProposeTask<>(data, settings.results);
     }
 
     @Override

@@ -1,7 +1,7 @@
 /**
  * Commands, queries and client sessions as tasks for the leader.
  *
- * <p>May use the API's values and interfaces, and the internal packages up to {@code request} in the order of
+ * <p>May use the API's values and interfaces, and the internal packages up to {@code version} in the order of
  * ARCHITECTURE.md. Internal: not covered by the API's compatibility promise.
  */
 @NullMarked

@@ -3,6 +3,7 @@ package dev.coracle.internal.directory;
 import dev.coracle.Member;
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.settings.Version;
 import dev.coracle.node.Disk;
 import dev.coracle.node.DiskFile;
 import dev.coracle.node.StorageException;
@@ -39,6 +40,7 @@ import org.jspecify.annotations.Nullable;
  * @param peers the last known addresses by id, used until the log is read
  * @param confirmed the incarnations that this node confirmed, by id; it must never accept different ones
  * @param past the former members; only for raft-rs's dialect, whose snapshots do not record them
+ * @param floor the lowest version that may run in this directory
  */
 public record ClusterFile(
         Dialect dialect,
@@ -51,7 +53,8 @@ public record ClusterFile(
         List<Member> firstMembers,
         SortedMap<Long, String> peers,
         SortedMap<Long, Long> confirmed,
-        Past past) {
+        Past past,
+        Version floor) {
     /**
      * The record of former members.
      *
@@ -81,7 +84,10 @@ public record ClusterFile(
     public static final String NAME = "cluster";
 
     private static final String TEMPORARY = NAME + ".tmp";
-    private static final int FORMAT = 1;
+
+    /** Format 2 is written only with a floor. It keeps out the releases that would not check the floor. */
+    private static final int FORMAT = 2;
+
     private static final int MAX_BYTES = 16 << 20;
 
     public ClusterFile {
@@ -113,6 +119,23 @@ public record ClusterFile(
         return with(state, address, peers, confirmed, newPast);
     }
 
+    /** Returns a copy whose floor covers a version. */
+    public ClusterFile withFloor(Version version) {
+        return new ClusterFile(
+                dialect,
+                clusterId,
+                clusterName,
+                id,
+                incarnation,
+                state,
+                address,
+                firstMembers,
+                peers,
+                confirmed,
+                past,
+                floor.max(version));
+    }
+
     /** Returns a copy in which this node is the only member of a new cluster. */
     public ClusterFile inNewCluster(long newClusterId) {
         SortedMap<Long, String> alone = Ids.byId();
@@ -128,7 +151,8 @@ public record ClusterFile(
                 List.of(),
                 alone,
                 Ids.byId(),
-                past);
+                past,
+                floor);
     }
 
     /** Returns a copy with new values for the fields that can change within one cluster. */
@@ -149,7 +173,8 @@ public record ClusterFile(
                 firstMembers,
                 newPeers,
                 newConfirmed,
-                newPast);
+                newPast,
+                floor);
     }
 
     /** Reads a directory's cluster file; returns null if there is none. */
@@ -193,7 +218,11 @@ public record ClusterFile(
 
     private String text() {
         StringBuilder text = new StringBuilder();
-        line(text, "format", Integer.toString(FORMAT));
+        line(text, "format", Integer.toString(floor.isNone() ? 1 : FORMAT));
+        if (!floor.isNone()) {
+            line(text, "lowest-level", Integer.toString(floor.level()));
+            line(text, "lowest-application-version", Integer.toString(floor.application()));
+        }
         line(text, "dialect", dialectText(dialect));
         line(text, "cluster-id", Long.toHexString(clusterId));
         line(text, "cluster-name", clusterName);
@@ -262,7 +291,7 @@ public record ClusterFile(
                 }
             }
             String format = value(path, values, "format");
-            if (!format.equals(Integer.toString(FORMAT))) {
+            if (!format.equals("1") && !format.equals(Integer.toString(FORMAT))) {
                 throw new StorageException(path + " has format " + format + ", this version reads format " + FORMAT
                         + ": start the version that wrote it, or a newer one");
             }
@@ -283,7 +312,12 @@ public record ClusterFile(
                     firstMembers,
                     peers,
                     confirmed,
-                    new Past(removed, Long.parseUnsignedLong(values.getOrDefault("next-id", "1"))));
+                    new Past(removed, Long.parseUnsignedLong(values.getOrDefault("next-id", "1"))),
+                    format.equals("1")
+                            ? Version.NONE
+                            : new Version(
+                                    Integer.parseInt(value(path, values, "lowest-level")),
+                                    Integer.parseInt(value(path, values, "lowest-application-version"))));
         } catch (IllegalArgumentException e) {
             throw damaged(path, e.getMessage());
         }

@@ -2,6 +2,7 @@ package dev.coracle.internal.directory;
 
 import dev.coracle.StartException;
 import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.settings.Version;
 import dev.coracle.node.Disk;
 import dev.coracle.node.DiskFile;
 import dev.coracle.node.StorageException;
@@ -10,6 +11,8 @@ import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -56,6 +59,9 @@ public final class DataDirectory implements AutoCloseable {
     /** Set from before a restore's first write until its last, the cluster file. Data may be deleted meanwhile. */
     private final MarkerFile restoring;
 
+    /** Set while other members are known to have the first level; its value lists their ids. */
+    private final MarkerFile firstLevel;
+
     /** A separate lock, so that a hanging write of the start history does not block other users of this object. */
     private final Object startsLock = new Object();
 
@@ -75,6 +81,7 @@ public final class DataDirectory implements AutoCloseable {
         awaitsVote = new MarkerFile(disk, path, "awaits-vote");
         founder = new MarkerFile(disk, path, "founder");
         restoring = new MarkerFile(disk, path, "restoring");
+        firstLevel = new MarkerFile(disk, path, "level-1");
     }
 
     /** Creates the stand-in for an in-memory node. */
@@ -116,7 +123,7 @@ public final class DataDirectory implements AutoCloseable {
     private void readMarkers(Disk storage) throws StorageException {
         try {
             for (String name : storage.list(path)) {
-                List.of(awaitsVote, founder, restoring).forEach(marker -> marker.recognize(name));
+                List.of(awaitsVote, founder, restoring, firstLevel).forEach(marker -> marker.recognize(name));
             }
         } catch (IOException e) {
             throw ClusterFile.ioFailure("list", path, e);
@@ -223,6 +230,33 @@ public final class DataDirectory implements AutoCloseable {
         ClusterFile changed = change.of(current);
         setClusterFile(changed);
         return changed;
+    }
+
+    /** Durably raises the lowest version that may run here. */
+    public synchronized void raiseFloor(Version floor) throws StorageException {
+        requireOpen();
+        ClusterFile raised = member().withFloor(floor);
+        if (disk != null) {
+            // Even if nothing changes: an earlier process may have been killed before its write was durable.
+            raised.write(disk, path);
+        }
+        file = raised;
+    }
+
+    /** The members that were last seen with {@link Version#FIRST_LEVEL}. */
+    public List<Long> firstLevelMembers() {
+        return Stream.of(Objects.requireNonNullElse(firstLevel.value(), "").split(",", -1))
+                .filter(id -> id.matches("[0-9a-f]{1,16}"))
+                .map(id -> Long.parseUnsignedLong(id, 16))
+                .toList();
+    }
+
+    /** Durably sets {@link #firstLevelMembers}. Does nothing once the directory is closed. */
+    public synchronized void setFirstLevelMembers(List<Long> ids) throws StorageException {
+        if (!closed) {
+            firstLevel.set(
+                    ids.isEmpty() ? null : ids.stream().map(Long::toHexString).collect(Collectors.joining(",")));
+        }
     }
 
     /** Returns whether this member joined as a voter and still awaits its promotion. */

@@ -25,6 +25,7 @@ import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.settings.Timing;
 import dev.coracle.internal.status.LocalStatus;
 import dev.coracle.internal.status.StatusCall;
+import dev.coracle.internal.version.VersionFloor;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.transport.grpc.CallHandler;
@@ -38,6 +39,7 @@ final class CallDispatcher implements CallHandler {
     private final MemberView view;
     private final TaskHandler<?, ?> tasks;
     private final PeerAdmission admission;
+    private final VersionFloor floor;
     private final LocalStatus localStatus;
     private final SnapshotTaker snapshots;
     private final BackupSender backups;
@@ -51,6 +53,7 @@ final class CallDispatcher implements CallHandler {
             MemberView view,
             TaskHandler<?, ?> tasks,
             PeerAdmission admission,
+            VersionFloor floor,
             LocalStatus localStatus,
             SnapshotTaker snapshots,
             BackupSender backups,
@@ -62,6 +65,7 @@ final class CallDispatcher implements CallHandler {
         this.view = view;
         this.tasks = tasks;
         this.admission = admission;
+        this.floor = floor;
         this.localStatus = localStatus;
         this.snapshots = snapshots;
         this.backups = backups;
@@ -81,6 +85,7 @@ final class CallDispatcher implements CallHandler {
         return switch (kind) {
             case CallKind.PROPOSE, CallKind.PROPOSE_WITH_INDEX, CallKind.QUERY, CallKind.AWAIT_APPLIED -> false;
             case CallKind.OPEN_SESSION, CallKind.PROPOSE_IN_SESSION, CallKind.CLOSE_SESSION -> false;
+            case CallKind.REQUIRE_VERSION -> false;
             default -> true;
         };
     }
@@ -101,6 +106,7 @@ final class CallDispatcher implements CallHandler {
                 case CallKind.DIALECT ->
                     responder.answer(ClusterFile.dialectText(directory.member().dialect())
                             .getBytes(StandardCharsets.UTF_8));
+                case CallKind.VERSION -> floor.handle(in, responder);
                 case CallKind.CONFIRM_IDENTITY -> {
                     Identity identity = Identity.read(in);
                     worker.execute(() -> admission.confirm(identity, responder));

@@ -22,6 +22,8 @@ import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.rpc.Identity;
 import dev.coracle.internal.rpc.StaggeredCalls;
 import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.version.VersionFloor;
 import dev.coracle.internal.world.Waits;
 import dev.coracle.node.StorageException;
 import dev.coracle.transport.grpc.CallException;
@@ -90,6 +92,7 @@ final class DirectorySetup {
         }
         if (found != null) {
             requireNoContradiction(found);
+            VersionFloor.requireAtStart(settings, directory);
             FounderCheck.requireReleased(settings, directory);
             requireSameCluster(found);
             return found;
@@ -288,7 +291,8 @@ final class DirectorySetup {
                 first,
                 peers,
                 Ids.byId(),
-                ClusterFile.Past.NONE);
+                ClusterFile.Past.NONE,
+                Version.NONE);
     }
 
     private static SortedMap<Long, String> addresses(List<Member> members) {

@@ -57,6 +57,11 @@ import dev.coracle.internal.state.Replica;
 import dev.coracle.internal.status.ActivityCounters;
 import dev.coracle.internal.status.LocalStatus;
 import dev.coracle.internal.status.ReportCollector;
+import dev.coracle.internal.version.MemberVersions;
+import dev.coracle.internal.version.VersionCall;
+import dev.coracle.internal.version.VersionFloor;
+import dev.coracle.internal.version.VersionGate;
+import dev.coracle.internal.version.VersionRaise;
 import dev.coracle.internal.world.Waits;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.StorageException;
@@ -88,6 +93,9 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
     private final Contacts contacts;
     private final LeaderRules leaderRules;
     private final MemberRoute route;
+    private final VersionFloor floor;
+    private final MemberVersions versions;
+    private final VersionGate gate;
     private final MembershipRecorder recorder;
     private final MembershipProtocol protocol;
     private final FounderCheck founderCheck;
@@ -158,6 +166,10 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
                 new MemberOrigin(route, resources.callbacks, node, view, counters),
                 settings.maxPendingBytes,
                 settings.requestTimeout);
+        VersionCall versionCall = new VersionCall(network, timer, timing);
+        floor = new VersionFloor(settings.version(), directory, replica, versionCall, worker);
+        versions = new MemberVersions(settings, node, replica, directory, contacts, versionCall, worker, timer, timing);
+        gate = VersionGate.ofMember(route, new VersionRaise(floor, versionCall, timing), versions);
         commands = newCommands();
         reads = new Reads<>(settings.machine, node, requests, view, network, timer, timing);
 
@@ -198,11 +210,13 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
                         settings.commands,
                         settings.results,
                         settings.commandCheck,
+                        settings::neededBy,
                         replica.format(),
                         () -> nonce,
                         settings.maxEntryBytes,
                         settings::name),
-                requests);
+                requests,
+                gate);
     }
 
     private MembershipProtocol nativeProtocol() {
@@ -256,6 +270,7 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
                         running,
                         replica,
                         leaderRules,
+                        floor,
                         file(),
                         network,
                         contacts,
@@ -302,7 +317,8 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
 
         replica.begin(
                 protocol.initialMembership(file),
-                new MembershipObserver(node.id(), contacts, network, protocol, recorder, listeners)::onMembership);
+                new MembershipObserver(node.id(), contacts, network, protocol, recorder, floor, listeners)
+                        ::onMembership);
         new MemberStart(
                         runner,
                         node,
@@ -318,6 +334,7 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
                         world.threads(),
                         directory)
                 .start(settings.seedAddresses(), deadlineNanos);
+        versions.poll();
     }
 
     /** Opens the port. Calls may arrive even before this returns. */
@@ -325,7 +342,7 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
         CopyCheck copies = new CopyCheck(contacts, directory, lifecycle, worker, timing);
         PeerAdmission admission =
                 new PeerAdmission(file.id(), settings, replica, directory, contacts, copies, lifecycle);
-        TaskHandler<C, R> tasks = new TaskHandler<>(settings, replica.format(), node, this::context, route);
+        TaskHandler<C, R> tasks = new TaskHandler<>(settings, replica.format(), node, this::context, route, gate);
         World.Binding binding = new World.Binding(
                 file.id(),
                 file.clusterId(),
@@ -337,10 +354,11 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
                 settings.snapshotBytesPerSecond,
                 backoff,
                 admission,
-                new PeerObserver(replica, contacts, copies, founderCheck, departure, lifecycle, worker),
+                new PeerObserver(replica, contacts, copies, versions, founderCheck, departure, lifecycle, worker),
                 new CallDispatcher(
-                        node, view, tasks, admission, status, snapshots, sender, worker, timing, settings, directory),
-                new RaftifyService<>(node, replica, view, route, protocol, status, snapshots, worker, settings),
+                        node, view, tasks, admission, floor, status, snapshots, sender, worker, timing, settings,
+                        directory),
+                new RaftifyService<>(node, replica, view, route, gate, protocol, status, snapshots, worker, settings),
                 settings.serverCredentials,
                 settings.channelCredentials);
         try {
@@ -405,6 +423,10 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
 
     public NodeSlot node() {
         return node;
+    }
+
+    public MemberVersions versions() {
+        return versions;
     }
 
     public MemberView view() {

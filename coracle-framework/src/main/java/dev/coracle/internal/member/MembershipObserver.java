@@ -8,6 +8,7 @@ import dev.coracle.internal.membership.MembershipProtocol;
 import dev.coracle.internal.membership.MembershipRecorder;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Membership;
+import dev.coracle.internal.version.VersionFloor;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,6 +21,7 @@ final class MembershipObserver {
     private final Endpoint network;
     private final MembershipProtocol protocol;
     private final MembershipRecorder recorder;
+    private final VersionFloor floor;
     private final ListenerNotifier listeners;
 
     /** The last applied membership. */
@@ -31,16 +33,19 @@ final class MembershipObserver {
             Endpoint network,
             MembershipProtocol protocol,
             MembershipRecorder recorder,
+            VersionFloor floor,
             ListenerNotifier listeners) {
         this.id = id;
         this.contacts = contacts;
         this.network = network;
         this.protocol = protocol;
         this.recorder = recorder;
+        this.floor = floor;
         this.listeners = listeners;
     }
 
     void onMembership(Membership current) {
+        floor.onRequired(current.table().required());
         MemberTable before = last.table();
         boolean changed = !current.configuration().equals(last.configuration());
         last = current;

@@ -8,6 +8,7 @@ import dev.coracle.internal.local.Contacts;
 import dev.coracle.internal.local.Lifecycle;
 import dev.coracle.internal.membership.Departure;
 import dev.coracle.internal.state.Replica;
+import dev.coracle.internal.version.MemberVersions;
 import dev.coracle.node.StorageException;
 import dev.coracle.transport.grpc.Handshake;
 import dev.coracle.transport.grpc.RefusalCode;
@@ -18,6 +19,7 @@ final class PeerObserver implements TransportListener {
     private final Replica<?, ?> replica;
     private final Contacts contacts;
     private final CopyCheck copies;
+    private final MemberVersions versions;
     private final FounderCheck founderCheck;
     private final Departure departure;
     private final Lifecycle lifecycle;
@@ -27,6 +29,7 @@ final class PeerObserver implements TransportListener {
             Replica<?, ?> replica,
             Contacts contacts,
             CopyCheck copies,
+            MemberVersions versions,
             FounderCheck founderCheck,
             Departure departure,
             Lifecycle lifecycle,
@@ -34,6 +37,7 @@ final class PeerObserver implements TransportListener {
         this.replica = replica;
         this.contacts = contacts;
         this.copies = copies;
+        this.versions = versions;
         this.founderCheck = founderCheck;
         this.departure = departure;
         this.lifecycle = lifecycle;
@@ -44,6 +48,7 @@ final class PeerObserver implements TransportListener {
     public void connected(long peer, long incarnation) {
         contacts.connected(peer);
         copies.connected(peer);
+        versions.connected(peer);
     }
 
     @Override

@@ -2,10 +2,10 @@ package dev.coracle.internal.member;
 
 import dev.coracle.CommandRefusedException;
 import dev.coracle.QueryableStateMachine;
+import dev.coracle.internal.application.ApplicationCode;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.command.CloseSessionTask;
-import dev.coracle.internal.command.CommandTask;
 import dev.coracle.internal.command.OpenSessionTask;
 import dev.coracle.internal.command.ProposeTask;
 import dev.coracle.internal.command.ProposeWithIndexTask;
@@ -28,7 +28,10 @@ import dev.coracle.internal.request.TaskCodec;
 import dev.coracle.internal.request.TaskContext;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.state.Envelope;
 import dev.coracle.internal.state.LogFormat;
+import dev.coracle.internal.version.VersionGate;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.transport.grpc.CallHandler.Responder;
@@ -47,18 +50,21 @@ final class TaskHandler<C, R extends @Nullable Object> {
     private final NodeSlot node;
     private final Supplier<@Nullable TaskContext> context;
     private final MemberRoute route;
+    private final VersionGate gate;
 
     TaskHandler(
             Settings<C, R, ?> settings,
             LogFormat format,
             NodeSlot node,
             Supplier<@Nullable TaskContext> context,
-            MemberRoute route) {
+            MemberRoute route,
+            VersionGate gate) {
         this.settings = settings;
         this.format = format;
         this.node = node;
         this.context = context;
         this.route = route;
+        this.gate = gate;
     }
 
     /** Whether the results in replies are wrapped by {@code Codec.nullable}. */
@@ -67,16 +73,43 @@ final class TaskHandler<C, R extends @Nullable Object> {
     }
 
     void handle(long from, int kind, ByteReader in, Responder responder) throws MalformedException {
-        perform(TaskCodec.Head.read(in), task(from, kind, in), responder);
+        TaskCodec.Head head = TaskCodec.Head.read(in);
+        switch (kind) {
+            case CallKind.PROPOSE -> {
+                byte[] data = in.rest();
+                perform(head, new ProposeTask<>(data, settings.results), check(data), responder);
+            }
+            case CallKind.PROPOSE_WITH_INDEX -> {
+                byte[] data = in.rest();
+                perform(head, new ProposeWithIndexTask<>(data, settings.results), check(data), responder);
+            }
+            case CallKind.PROPOSE_IN_SESSION -> {
+                byte[] data = in.rest();
+                perform(head, new SessionProposeTask<>(data, settings.results), checkInSession(data), responder);
+            }
+            default -> perform(head, task(from, kind, in), Version.NONE, responder);
+        }
+    }
+
+    /** Checks that entry data from the network is a valid command, and returns the version that it needs. */
+    private Version check(byte[] data) throws MalformedException {
+        if (!(format.decode(data) instanceof Envelope.Command command)) {
+            throw new MalformedException("command", "must be an application command");
+        }
+        return ApplicationCode.check(command.payload(), settings.commands, settings::checkCommand);
+    }
+
+    private Version checkInSession(byte[] data) throws MalformedException {
+        if (!(Envelope.decode(data) instanceof Envelope.InSession command)) {
+            throw new MalformedException("command", "must be a session command");
+        }
+        return ApplicationCode.check(command.payload(), settings.commands, settings::checkCommand);
     }
 
     private LeaderTask<?> task(long from, int kind, ByteReader in) throws MalformedException {
         return switch (kind) {
             case CallKind.JOIN_TICKET -> ReserveIdTask.read(in);
             case CallKind.JOIN -> JoinTask.read(in);
-            case CallKind.PROPOSE -> ProposeTask.read(in, format, settings);
-            case CallKind.PROPOSE_WITH_INDEX ->
-                new ProposeWithIndexTask<>(CommandTask.checked(in.rest(), format, settings), settings.results);
             case CallKind.QUERY -> new QueryTask<>(in.rest(), settings.results, this::runQuery);
             case CallKind.ANNOUNCE -> AnnounceTask.read(in);
             case CallKind.REMOVE -> RemoveTask.read(in);
@@ -85,7 +118,7 @@ final class TaskHandler<C, R extends @Nullable Object> {
             case CallKind.CHANGE_MEMBERS -> ChangeMembersTask.read(in, from);
             case CallKind.CHANGE_ROLES -> RoleChangeTask.read(in);
             case CallKind.OPEN_SESSION -> OpenSessionTask.read(in);
-            case CallKind.PROPOSE_IN_SESSION -> SessionProposeTask.read(in, settings);
+            case CallKind.REQUIRE_VERSION -> gate.readTask(in);
             case CallKind.CLOSE_SESSION -> CloseSessionTask.read(in);
             default -> throw new MalformedException("kind", kind + " is not known here");
         };
@@ -100,7 +133,8 @@ final class TaskHandler<C, R extends @Nullable Object> {
                 + settings.machine.getClass().getName() + " implement QueryableStateMachine");
     }
 
-    private <T extends @Nullable Object> void perform(TaskCodec.Head head, LeaderTask<T> task, Responder responder) {
+    private <T extends @Nullable Object> void perform(
+            TaskCodec.Head head, LeaderTask<T> task, Version needed, Responder responder) {
         long deadlineNanos = route.nanoTime() + Math.min(head.leftNanos(), MAX_TIMEOUT_NANOS);
         Reply<T> reply = new SessionReply<>() {
             @Override
@@ -127,13 +161,15 @@ final class TaskHandler<C, R extends @Nullable Object> {
         if (local == null) {
             reply.failed(node.notRunning());
         } else if (head.relayed() && local.node().view().leader() != node.id()) {
-            var unused = route.relay(task, local, Math.min(head.leftNanos(), MAX_TIMEOUT_NANOS))
-                    .thenAccept(responder::answer);
+            gate.pass(needed, deadlineNanos, reply, () -> {
+                var unused = route.relay(task, local, Math.max(1, deadlineNanos - route.nanoTime()))
+                        .thenAccept(responder::answer);
+            });
         } else if (local.node().view().leader() != node.id()) {
             // The caller mistook this node for the leader, and retries once it knows the right one.
             reply.failed(local.notLeader(node.leader()));
         } else {
-            task.perform(local, deadlineNanos, reply);
+            gate.pass(needed, deadlineNanos, reply, () -> task.perform(local, deadlineNanos, reply));
         }
     }
 }

@@ -15,6 +15,7 @@ import dev.coracle.raft.ConfChangeV2;
 import dev.coracle.raft.ConfState;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -221,13 +222,24 @@ final class Reconfiguration {
         LogFormat format = local.replica().format();
         List<MemberTable.Details> context =
                 changes.stream().map(change -> known(change.nodeId())).toList();
-        local.node()
-                .changeConfiguration(
-                        new ConfChangeV2(transition, changes, format.changeContext(context)),
-                        format.nextContext(),
-                        expected,
+        SortedMap<Long, String> newcomers = Ids.byId();
+        for (ConfChangeSingle change : changes) {
+            if (change.type() != ConfChangeType.REMOVE_NODE && !expected.contains(change.nodeId())) {
+                newcomers.put(change.nodeId(), known(change.nodeId()).address());
+            }
+        }
+        local.newcomers()
+                .admit(
+                        newcomers,
                         deadlineNanos,
-                        applied);
+                        applied,
+                        admitted -> local.node()
+                                .changeConfiguration(
+                                        new ConfChangeV2(transition, changes, format.changeContext(context)),
+                                        format.nextContext(),
+                                        expected,
+                                        deadlineNanos,
+                                        admitted));
     }
 
     /** raftify's nodes take a member's address from every change that names it, so a demotion repeats it. */

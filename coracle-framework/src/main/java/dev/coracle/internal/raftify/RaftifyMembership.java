@@ -15,6 +15,7 @@ import dev.coracle.internal.membership.MembershipProtocol;
 import dev.coracle.internal.membership.MembershipRecorder;
 import dev.coracle.internal.membership.Promotion;
 import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.settings.Version;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.state.Replica;
@@ -91,7 +92,7 @@ public final class RaftifyMembership implements MembershipProtocol {
                 format.table(
                         configuration,
                         new MemberTable(
-                                Ids.byId(), file.past().removed(), file.past().nextId())),
+                                Ids.byId(), file.past().removed(), file.past().nextId(), Version.NONE)),
                 configuration);
     }
 

@@ -35,8 +35,10 @@ import dev.coracle.internal.request.Attempt;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.Route;
 import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.settings.Version;
 import dev.coracle.internal.state.Replica;
 import dev.coracle.internal.status.LocalStatus;
+import dev.coracle.internal.version.VersionGate;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.Bytes;
@@ -64,6 +66,7 @@ public final class RaftifyService<C, R extends @Nullable Object> implements Raft
     private final Replica<?, ?> replica;
     private final MemberView view;
     private final Route route;
+    private final VersionGate gate;
     private final MembershipProtocol protocol;
     private final LocalStatus localStatus;
     private final SnapshotTaker snapshots;
@@ -75,6 +78,7 @@ public final class RaftifyService<C, R extends @Nullable Object> implements Raft
             Replica<?, ?> replica,
             MemberView view,
             Route route,
+            VersionGate gate,
             MembershipProtocol protocol,
             LocalStatus localStatus,
             SnapshotTaker snapshots,
@@ -84,6 +88,7 @@ public final class RaftifyService<C, R extends @Nullable Object> implements Raft
         this.replica = replica;
         this.view = view;
         this.route = route;
+        this.gate = gate;
         this.protocol = protocol;
         this.localStatus = localStatus;
         this.snapshots = snapshots;
@@ -166,31 +171,27 @@ public final class RaftifyService<C, R extends @Nullable Object> implements Raft
     @Override
     public void propose(ProposeArgs args, Reply<ProposeResponse> reply) {
         byte[] command = args.msg().array();
-        String refusal = refusal(command);
-        if (refusal != null) {
-            reply.done(new ProposeResponse(refusal));
+        Consumer<String> answer = error -> reply.done(new ProposeResponse(error));
+        if (command.length > settings.maxEntryBytes) {
+            answer.accept("msg: " + command.length + " bytes, must not exceed " + settings.name("maxEntryBytes") + " "
+                    + settings.maxEntryBytes);
             return;
         }
-        sendToLeader(
-                new ProposeTask<>(replica.format().wrap(command), settings.results),
-                result -> reply.done(new ProposeResponse("")),
-                failure -> reply.done(new ProposeResponse(failure.text())));
-    }
-
-    /** The reason to refuse a command, or null. A command that members cannot apply must not enter the log. */
-    private @Nullable String refusal(byte[] command) {
-        if (command.length > settings.maxEntryBytes) {
-            return "msg: " + command.length + " bytes, must not exceed " + settings.name("maxEntryBytes") + " "
-                    + settings.maxEntryBytes;
-        }
+        Version needed;
         try {
-            ApplicationCode.check(command, settings.commands, settings.commandCheck);
-            return null;
+            // A command that members cannot apply must not enter the log.
+            needed = ApplicationCode.check(command, settings.commands, settings::checkCommand);
         } catch (CommandRefusedException e) {
-            return "msg: the command was refused: " + e.getMessage();
+            answer.accept("msg: the command was refused: " + e.getMessage());
+            return;
         } catch (IllegalArgumentException e) {
-            return "msg: not a valid command: " + e.getMessage();
+            answer.accept("msg: not a valid command: " + e.getMessage());
+            return;
         }
+        var outcome = Replies.<R>of(result -> answer.accept(""), failure -> answer.accept(failure.text()));
+        LeaderTask<R> task = new ProposeTask<>(replica.format().wrap(command), settings.results);
+        long deadlineNanos = deadlineNanos();
+        gate.pass(needed, deadlineNanos, outcome, new Attempt<>(route, task, deadlineNanos, outcome)::begin);
     }
 
     @Override

@@ -24,6 +24,7 @@ public record TaskContext(
         RaftNode node,
         Replica<?, ?> replica,
         LeaderRules rules,
+        NewcomerCheck newcomers,
         ClusterFile file,
         Caller caller,
         Contacts contacts,

@@ -74,5 +74,11 @@ public final class CallKind {
     /** Takes a snapshot on the receiver and returns its index. */
     public static final int SNAPSHOT = 23;
 
+    /** Returns the receiver's version, and may close its way back to older ones. */
+    public static final int VERSION = 50;
+
+    /** Raises the version that the cluster requires. */
+    public static final int REQUIRE_VERSION = 51;
+
     private CallKind() {}
 }

@@ -76,6 +76,11 @@ public final class Calls {
         return error != null && cause(error) instanceof CallException call && call.kind() == kind;
     }
 
+    /** Whether the refusal of a well-formed call shows that the receiver's version does not know its kind. */
+    public static boolean isUnknownKind(int kind, String refusal) {
+        return refusal.contains("request of kind " + kind + ": ");
+    }
+
     public static boolean isOtherCluster(Throwable error) {
         return cause(error) instanceof CallException call && call.isOtherCluster();
     }

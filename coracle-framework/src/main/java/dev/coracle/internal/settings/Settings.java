@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.ToIntFunction;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -92,6 +93,9 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
     public Duration snapshotInterval = Duration.ZERO;
     public int catchUpEntries = 5_000;
     public boolean olderMembers;
+    public int applicationVersion;
+    public ToIntFunction<? super C> commandVersion = command -> 0;
+    public @Nullable ToIntFunction<? super C> commandLevel;
     public int maxSnapshotTransfers = GrpcTransportConfig.DEFAULT_MAX_SNAPSHOTS;
     public long snapshotBytesPerSecond = GrpcTransportConfig.DEFAULT_SNAPSHOT_BYTES_PER_SECOND;
     public int segmentBytes = 64_000_000;
@@ -144,6 +148,22 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
         if (!condition) {
             throw new IllegalArgumentException(name(setting) + ": " + value + " " + rule);
         }
+    }
+
+    /** This member's version. */
+    public Version version() {
+        return new Version(Version.LEVEL, applicationVersion);
+    }
+
+    /** Runs the command check, and returns the version that the command needs. */
+    public Version checkCommand(C command) {
+        commandCheck.accept(command);
+        return neededBy(command);
+    }
+
+    public Version neededBy(C command) {
+        return Version.needed(
+                commandLevel == null ? 0 : commandLevel.applyAsInt(command), commandVersion.applyAsInt(command));
     }
 
     /** A shallow copy. */

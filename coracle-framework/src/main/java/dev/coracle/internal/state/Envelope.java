@@ -4,8 +4,10 @@ import dev.coracle.SessionId;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.settings.Version;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /** The data of an entry in the native dialect: a kind byte, then an application or framework command. */
 public sealed interface Envelope {
@@ -137,6 +139,23 @@ public sealed interface Envelope {
         }
     }
 
+    /** Raises the version that every member must have. */
+    record RequireVersion(Version version) implements Envelope {
+        public byte[] encode() {
+            return versioned(5, version.write(new ByteWriter()));
+        }
+
+        /** The version that an entry's data requires; {@link Version#NONE} for every other kind of entry. */
+        public static Version in(byte @Nullable [] data) {
+            try {
+                return data != null && decode(data) instanceof RequireVersion require ? require.version : Version.NONE;
+            } catch (MalformedException e) {
+                // An empty entry, or one of a later level, which follows the entry that requires that level.
+                return Version.NONE;
+            }
+        }
+    }
+
     /** Wraps an application command. */
     static byte[] wrap(byte[] command) {
         byte[] bytes = new byte[OVERHEAD_BYTES + command.length];
@@ -164,6 +183,7 @@ public sealed interface Envelope {
             case 2 -> new RecordMember(in.int64("id"), in.text("address"), in.int64("incarnation"));
             case 3 -> new OpenSession(in.int64("nonce"));
             case 4 -> new CloseSession(new SessionId(in.int64("session"), in.int64("nonce")));
+            case 5 -> new RequireVersion(Version.read(in));
             default -> throw new MalformedException("type", unknown(type));
         };
         in.end("command");

@@ -4,6 +4,7 @@ import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.settings.Version;
 import dev.coracle.raft.ConfState;
 import java.util.Collections;
 import java.util.SortedMap;
@@ -20,12 +21,14 @@ import org.jspecify.annotations.Nullable;
  * @param members the details of each member, ascending by unsigned id
  * @param removed the ids of former members
  * @param nextId the next free id, above every id that was ever used or reserved
+ * @param required the version that every member has, and that joiners must have
  */
-public record MemberTable(SortedMap<Long, Details> members, SortedSet<Long> removed, long nextId) {
+public record MemberTable(SortedMap<Long, Details> members, SortedSet<Long> removed, long nextId, Version required) {
     /** The table before the first entry. */
-    public static final MemberTable EMPTY = new MemberTable(Ids.byId(), ids(), 1);
+    public static final MemberTable EMPTY = new MemberTable(Ids.byId(), ids(), 1, Version.NONE);
 
-    private static final int VERSION = 1;
+    /** Version 2 adds the required version. Until there is one, version 1 is written, which all releases read. */
+    private static final int VERSION = 2;
 
     /**
      * A member's details.
@@ -59,7 +62,11 @@ public record MemberTable(SortedMap<Long, Details> members, SortedSet<Long> remo
 
     /** The table after reserving {@code nextId}. */
     MemberTable withReserved() {
-        return new MemberTable(members, removed, nextId + 1);
+        return new MemberTable(members, removed, nextId + 1, required);
+    }
+
+    MemberTable withRequired(Version version) {
+        return new MemberTable(members, removed, nextId, required.max(version));
     }
 
     /** The table with a member's details updated; unchanged for a non-member. */
@@ -71,7 +78,7 @@ public record MemberTable(SortedMap<Long, Details> members, SortedSet<Long> remo
         SortedMap<Long, Details> changed = Ids.byId();
         changed.putAll(members);
         changed.put(id, known.updated(address, incarnation));
-        return new MemberTable(changed, removed, nextId);
+        return new MemberTable(changed, removed, nextId, required);
     }
 
     /**
@@ -92,7 +99,7 @@ public record MemberTable(SortedMap<Long, Details> members, SortedSet<Long> remo
             gone.remove(id);
             next = Long.compareUnsigned(id, next) >= 0 ? id + 1 : next;
         }
-        return new MemberTable(current, gone, next);
+        return new MemberTable(current, gone, next, required);
     }
 
     /** Whether the table has exactly the configuration's members. */
@@ -101,22 +108,28 @@ public record MemberTable(SortedMap<Long, Details> members, SortedSet<Long> remo
     }
 
     byte[] encode() {
-        ByteWriter out = new ByteWriter().int8(VERSION).int64(nextId).int32(members.size());
+        ByteWriter out = new ByteWriter()
+                .int8(required.isNone() ? 1 : VERSION)
+                .int64(nextId)
+                .int32(members.size());
         members.forEach((id, known) -> out.int64(id).text(known.address).int64(known.incarnation));
-        return out.ids(removed).toByteArray();
+        out.ids(removed);
+        return (required.isNone() ? out : required.write(out)).toByteArray();
     }
 
     static MemberTable decode(byte[] bytes) throws MalformedException {
         ByteReader in = new ByteReader(bytes);
         int version = in.int8("version");
-        ByteReader.require(version == VERSION, "version", version + " is not known here, update this node");
+        ByteReader.require(
+                version >= 1 && version <= VERSION, "version", version + " is not known here, update this node");
         long nextId = in.int64("nextId");
         SortedMap<Long, Details> members = Ids.byId();
         for (int i = in.count("members", 20); i > 0; i--) {
             members.put(in.int64("id"), new Details(in.text("address"), in.int64("incarnation")));
         }
         SortedSet<Long> removed = Ids.sorted(in.ids("removed"));
+        Version required = version == 1 ? Version.NONE : Version.read(in);
         in.end("table");
-        return new MemberTable(members, removed, nextId);
+        return new MemberTable(members, removed, nextId, required);
     }
 }

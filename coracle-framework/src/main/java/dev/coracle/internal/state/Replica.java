@@ -9,6 +9,7 @@ import dev.coracle.internal.application.ApplicationCode;
 import dev.coracle.internal.base.Logging;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.settings.Version;
 import dev.coracle.node.Failure;
 import dev.coracle.raft.Check;
 import dev.coracle.raft.ConfChangeV2;
@@ -114,6 +115,11 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
         return membership;
     }
 
+    /** The version that the cluster requires as of the last applied entry. Thread-safe. */
+    public Version required() {
+        return membership.table().required();
+    }
+
     @Override
     public @Nullable Object apply(long index, long term, byte[] data) {
         return apply(index, term, data, null);
@@ -161,6 +167,10 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
                     index,
                     table.withDetails(update.id(), update.address(), update.incarnation()),
                     membership.configuration());
+            return null;
+        }
+        if (envelope instanceof Envelope.RequireVersion require) {
+            changed(index, table.withRequired(require.version()), membership.configuration());
             return null;
         }
         if (envelope instanceof Envelope.OpenSession open) {

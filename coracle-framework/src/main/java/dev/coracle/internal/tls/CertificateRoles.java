@@ -36,6 +36,7 @@ public record CertificateRoles(List<String> names) {
             CallKind.PROPOSE,
             CallKind.PROPOSE_WITH_INDEX,
             CallKind.QUERY,
+            CallKind.REQUIRE_VERSION,
             CallKind.AWAIT_APPLIED,
             CallKind.OPEN_SESSION,
             CallKind.PROPOSE_IN_SESSION,

@@ -18,8 +18,10 @@ import dev.coracle.internal.command.ProposeTask;
 import dev.coracle.internal.command.SessionWindow;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.future.Promise;
+import dev.coracle.internal.settings.Version;
 import dev.coracle.internal.state.NativeFormat;
 import dev.coracle.internal.state.Sessions;
+import dev.coracle.internal.version.VersionGate;
 import dev.coracle.node.Failure;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -39,11 +41,13 @@ class AttemptTest {
                     Codec.utf8(),
                     Codec.int64(),
                     AttemptTest::check,
+                    command -> Version.NONE,
                     NativeFormat.INSTANCE,
                     () -> 1L,
                     100,
                     name -> name),
-            new PendingRequests(script, 1_000, Duration.ofSeconds(1)));
+            new PendingRequests(script, 1_000, Duration.ofSeconds(1)),
+            VersionGate.ofClient(script, () -> 1));
 
     private static void check(String command) {
         if (command.equals("expired")) {

@@ -1,0 +1,201 @@
+package dev.coracle.internal.version;
+
+import dev.coracle.World;
+import dev.coracle.codec.Dialect;
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.local.Contacts;
+import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.state.MemberTable;
+import dev.coracle.internal.state.Replica;
+import dev.coracle.node.Reply;
+import dev.coracle.node.StorageException;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The version that each other member stated last. A member may have been rolled back since, so {@link VersionRaise} does
+ * not rely on this. Thread-safe.
+ */
+public final class MemberVersions {
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+
+    /** Followers need not be connected to each other, so they notice a restart only by asking. */
+    private static final int ELECTION_TIMEOUTS_PER_POLL = 3;
+
+    private final Version own;
+    private final boolean usesLevels;
+    private final NodeSlot node;
+    private final Replica<?, ?> replica;
+    private final DataDirectory directory;
+    private final Contacts contacts;
+    private final VersionCall calls;
+    private final World.Worker worker;
+    private final RequestTimer timer;
+    private final Timing timing;
+
+    private final Map<Long, Version> stated = new ConcurrentHashMap<>();
+    private final Map<Long, CompletableFuture<VersionCall.Answer>> asking = new ConcurrentHashMap<>();
+
+    /** The members that have answered, or failed to, since they last connected. */
+    private final Set<Long> asked = ConcurrentHashMap.newKeySet();
+
+    public MemberVersions(
+            Settings<?, ?, ?> settings,
+            NodeSlot node,
+            Replica<?, ?> replica,
+            DataDirectory directory,
+            Contacts contacts,
+            VersionCall calls,
+            World.Worker worker,
+            RequestTimer timer,
+            Timing timing) {
+        this.own = settings.version();
+        this.usesLevels = settings.commandLevel != null;
+        this.node = node;
+        this.replica = replica;
+        this.directory = directory;
+        this.contacts = contacts;
+        this.calls = calls;
+        this.worker = worker;
+        this.timer = timer;
+        this.timing = timing;
+        directory.firstLevelMembers().forEach(id -> stated.put(id, new Version(Version.FIRST_LEVEL, 0)));
+    }
+
+    public Version own() {
+        return own;
+    }
+
+    public Version required() {
+        return replica.required();
+    }
+
+    /** A member that has not answered yet counts with the required version. */
+    public int lowestApplicationVersion() {
+        int lowest = node.hasReplayed() ? own.application() : 0;
+        for (long id : others()) {
+            lowest = Math.min(lowest, stated.getOrDefault(id, Version.NONE).application());
+        }
+        return Math.max(lowest, required().application());
+    }
+
+    /** Includes the directory's peers, since a new member has not applied the first entries yet. */
+    private SortedSet<Long> others() {
+        MemberTable table = replica.membership().table();
+        SortedSet<Long> ids = Ids.sorted(table.members().keySet());
+        ids.addAll(directory.member().peers().keySet());
+        ids.removeIf(id -> id == node.id() || table.removed().contains(id));
+        return ids;
+    }
+
+    private boolean needsAnswers() {
+        return directory.member().dialect() == Dialect.NATIVE
+                && !node.hasStopped()
+                && (own.application() > required().application()
+                        || (usesLevels && required().isNone()));
+    }
+
+    /** Asks the other members regularly, for as long as the application has a use for the answers. */
+    public void poll() {
+        if (needsAnswers()) {
+            for (long id : others()) {
+                var unused = ask(id);
+            }
+            worker.schedule(this::poll, ELECTION_TIMEOUTS_PER_POLL * timing.electionNanos());
+        }
+    }
+
+    /** A new connection may lead to another version. */
+    public void connected(long id) {
+        asking.remove(id);
+        asked.remove(id);
+        if (needsAnswers()) {
+            timer.schedule(
+                    () -> {
+                        var unused = ask(id);
+                    },
+                    0);
+        }
+    }
+
+    private CompletableFuture<VersionCall.Answer> ask(long id) {
+        CompletableFuture<VersionCall.Answer> result = new CompletableFuture<>();
+        CompletableFuture<VersionCall.Answer> running = asking.putIfAbsent(id, result);
+        if (running != null) {
+            return running;
+        }
+        var unused = calls.ask(id, contacts.addressOf(id), Version.NONE).thenAccept(answer -> {
+            Version version = answer.version();
+            if (!version.isNone() && !version.equals(stated.put(id, version))) {
+                worker.execute(this::persist);
+            }
+            if (asking.remove(id, result)) {
+                asked.add(id);
+            }
+            result.complete(answer);
+        });
+        return result;
+    }
+
+    /** Keeps protecting a member of the first level that is down when this one restarts. */
+    private void persist() {
+        try {
+            directory.setFirstLevelMembers(Ids.sorted(stated.keySet()).stream()
+                    .filter(id -> stated.getOrDefault(id, Version.NONE).level() == Version.FIRST_LEVEL)
+                    .filter(id -> !replica.membership().table().removed().contains(id))
+                    .toList());
+        } catch (StorageException e) {
+            LOG.warn("the levels of the other members cannot be recorded: {}", e.getMessage());
+        }
+    }
+
+    /**
+     * Checks a level that is too low to be required by an entry. Such commands worked before members stated versions, also
+     * with a member down, so only a member that is known to be older stops them.
+     */
+    void unlessAnyIsOlder(Version needed, long deadlineNanos, Reply<?> reply, Runnable send) {
+        if (directory.member().dialect() != Dialect.NATIVE) {
+            send.run();
+        } else if (node.hasStopped()) {
+            reply.failed(node.notRunning());
+        } else if (timing.nanoTime() - deadlineNanos >= 0) {
+            reply.failed(VersionGate.refusal(needed, "the members could not be asked in time"));
+        } else if (!node.hasReplayed()) {
+            timer.schedule(
+                    () -> unlessAnyIsOlder(needed, deadlineNanos, reply, send),
+                    Math.max(0, Math.min(timing.tickNanos(), deadlineNanos - timing.nanoTime())));
+        } else {
+            askDoubtful(needed, deadlineNanos, reply, send);
+        }
+    }
+
+    private void askDoubtful(Version needed, long deadlineNanos, Reply<?> reply, Runnable send) {
+        SortedSet<Long> doubtful = others();
+        doubtful.removeIf(
+                id -> asked.contains(id) && stated.getOrDefault(id, needed).covers(needed));
+        if (doubtful.isEmpty()) {
+            send.run();
+            return;
+        }
+        calls.collect(doubtful, this::ask, deadlineNanos, answers -> {
+            answers.replaceAll((id, answer) -> new VersionCall.Answer(stated.getOrDefault(id, needed), ""));
+            String obstacles = VersionCall.obstacles(answers, needed);
+            if (obstacles.isEmpty()) {
+                unlessAnyIsOlder(needed, deadlineNanos, reply, send);
+            } else {
+                reply.failed(VersionGate.refusal(needed, obstacles));
+            }
+        });
+    }
+}

@@ -1,0 +1,161 @@
+package dev.coracle.internal.version;
+
+import dev.coracle.StartException;
+import dev.coracle.World;
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.request.NewcomerCheck;
+import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.state.Replica;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import dev.coracle.node.StorageException;
+import dev.coracle.transport.grpc.CallHandler;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The lowest version that may run in this member's directory. Raising it closes the way back. A member adds a node to the
+ * cluster only after raising that node's floor to its own, so a floor that all members have holds for future ones too.
+ */
+public final class VersionFloor implements NewcomerCheck {
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+
+    private final Version own;
+    private final DataDirectory directory;
+    private final Replica<?, ?> replica;
+    private final VersionCall calls;
+    private final World.Worker worker;
+
+    /** The additions in progress. Each is counted before it reads the floor, and a raise reads the count last. */
+    private final AtomicInteger additions = new AtomicInteger();
+
+    /** Writes that wait for the worker, so that requests do not pile up behind a hanging disk. */
+    private final Map<Version, CompletableFuture<VersionCall.Answer>> writes = new ConcurrentHashMap<>();
+
+    public VersionFloor(
+            Version own, DataDirectory directory, Replica<?, ?> replica, VersionCall calls, World.Worker worker) {
+        this.own = own;
+        this.directory = directory;
+        this.replica = replica;
+        this.calls = calls;
+        this.worker = worker;
+    }
+
+    /** Refuses the start of a version below the directory's floor. */
+    public static void requireAtStart(Settings<?, ?, ?> settings, DataDirectory directory) throws StartException {
+        Version floor = directory.member().floor();
+        if (!settings.version().covers(floor)) {
+            throw new StartException(
+                    StartException.Kind.CONTRADICTION,
+                    (settings.applicationVersion < floor.application()
+                                    ? settings.name("applicationVersion") + ": " + settings.applicationVersion
+                                    : "Coracle level " + Version.LEVEL)
+                            + " is too old for " + directory.path() + ": the cluster requires " + floor
+                            + ", whose commands may be in its log. Start that version or a newer one");
+        }
+    }
+
+    /** Serves a {@link VersionCall}. */
+    public void handle(ByteReader in, CallHandler.Responder responder) throws MalformedException {
+        long id = directory.member().id();
+        if (in.int64("id") != id) {
+            responder.refuse(Ids.nameOf(id) + " listens there");
+        } else {
+            var unused = raise(Version.read(in)).thenAccept(answer -> responder.answer(answer.encode()));
+        }
+    }
+
+    /** Raises the floor durably, if this member's version covers it. */
+    CompletableFuture<VersionCall.Answer> raise(Version floor) {
+        if (floor.isNone() || !own.covers(floor)) {
+            return CompletableFuture.completedFuture(new VersionCall.Answer(own, ""));
+        }
+        CompletableFuture<VersionCall.Answer> answer = new CompletableFuture<>();
+        CompletableFuture<VersionCall.Answer> waiting = writes.putIfAbsent(floor, answer);
+        if (waiting != null) {
+            return waiting;
+        }
+        worker.execute(() -> {
+            writes.remove(floor);
+            answer.complete(new VersionCall.Answer(own, write(floor)));
+        });
+        return answer;
+    }
+
+    /** Returns the reason why the cluster cannot rely on the floor, or an empty text. */
+    private String write(Version floor) {
+        if (directory.member().state() == ClusterFile.State.NEW) {
+            // Another directory may still take this id.
+            return "has not finished its first start";
+        }
+        try {
+            directory.raiseFloor(floor);
+        } catch (StorageException e) {
+            LOG.warn("the required version cannot be recorded: {}", e.getMessage());
+            return "cannot write to its disk";
+        }
+        return additions.get() > 0 ? "is adding a member" : "";
+    }
+
+    /**
+     * Checks the version that the applied log requires. The floor is lower only if the directory comes from an older copy,
+     * or was restored by an older tool. Called on the applier thread, which an exception stops.
+     */
+    public void onRequired(Version required) {
+        if (!own.covers(required)) {
+            throw new IllegalStateException("the cluster requires " + required + ", and this member has " + own
+                    + ": start that version or a newer one");
+        }
+        if (!directory.member().floor().covers(required)) {
+            var unused = raise(required);
+        }
+    }
+
+    @Override
+    public <T> void admit(
+            SortedMap<Long, String> newcomers, long deadlineNanos, Reply<T> reply, Consumer<Reply<T>> change) {
+        if (newcomers.isEmpty()) {
+            change.accept(reply);
+            return;
+        }
+        additions.incrementAndGet();
+        Reply<T> counted = Replies.of(
+                result -> {
+                    additions.decrementAndGet();
+                    reply.done(result);
+                },
+                failure -> {
+                    additions.decrementAndGet();
+                    reply.failed(failure);
+                });
+        Version floor = directory.member().floor().max(replica.required());
+        if (floor.isNone()) {
+            change.accept(counted);
+            return;
+        }
+        calls.collect(newcomers.keySet(), id -> calls.ask(id, newcomers.get(id), floor), deadlineNanos, answers -> {
+            String obstacles = VersionCall.obstacles(answers, floor);
+            String text = "the cluster requires " + floor + ", and " + obstacles;
+            if (obstacles.isEmpty()) {
+                change.accept(counted);
+            } else if (answers.values().stream().anyMatch(answer -> answer.isOlderThan(floor))) {
+                counted.failed(Replies.refused(text + ": upgrade it before it joins"));
+            } else {
+                counted.failed(Replies.failure(Failure.Kind.CHANGE_PENDING, text));
+            }
+        });
+    }
+}

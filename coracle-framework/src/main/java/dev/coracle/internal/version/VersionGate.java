@@ -1,0 +1,98 @@
+package dev.coracle.internal.version;
+
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.request.Attempt;
+import dev.coracle.internal.request.Route;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.Calls;
+import dev.coracle.internal.settings.Version;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import dev.coracle.raft.Check;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets a command pass only if every member can apply it. Each member or client that handles a command checks it, because
+ * an older leader does not know what a newer command needs. Thread-safe.
+ */
+public final class VersionGate {
+    private final Route route;
+    private final RequireVersionTask.Leader leader;
+    private final LongSupplier clusterId;
+    private final @Nullable MemberVersions members;
+
+    /** A requirement that a leader has confirmed. It never falls, but a restored cluster may have a lower one. */
+    private record Confirmed(long clusterId, Version version) {}
+
+    private volatile Confirmed confirmed = new Confirmed(0, Version.NONE);
+
+    private VersionGate(
+            Route route, RequireVersionTask.Leader leader, LongSupplier clusterId, @Nullable MemberVersions members) {
+        this.route = route;
+        this.leader = leader;
+        this.clusterId = clusterId;
+        this.members = members;
+    }
+
+    public static VersionGate ofMember(Route route, VersionRaise raise, MemberVersions members) {
+        return new VersionGate(route, raise, () -> 0, members);
+    }
+
+    public static VersionGate ofClient(Route route, LongSupplier clusterId) {
+        RequireVersionTask.Leader never = (needed, local, deadlineNanos, reply) -> {
+            throw Check.unreachable("a client does not lead");
+        };
+        return new VersionGate(route, never, clusterId, null);
+    }
+
+    /** Decodes the request of another process's gate. */
+    public RequireVersionTask readTask(ByteReader in) throws MalformedException {
+        return RequireVersionTask.read(in, leader);
+    }
+
+    /** Runs {@code send}, or fails {@code reply} with a certain outcome. Does not block. */
+    public void pass(Version needed, long deadlineNanos, Reply<?> reply, Runnable send) {
+        Confirmed known = confirmed;
+        long cluster = clusterId.getAsLong();
+        if (needed.isNone()
+                || (known.clusterId == cluster && known.version.covers(needed))
+                || (members != null && members.required().covers(needed))) {
+            send.run();
+        } else if (members != null && needed.level() < Version.STATED_LEVEL) {
+            members.unlessAnyIsOlder(needed, deadlineNanos, reply, send);
+        } else {
+            Reply<Done> required = Replies.of(
+                    done -> {
+                        confirmed = new Confirmed(cluster, needed);
+                        send.run();
+                    },
+                    failure -> reply.failed(forCommand(needed, failure)));
+            new Attempt<>(route, new RequireVersionTask(needed, leader), deadlineNanos, required).begin();
+        }
+    }
+
+    /** The command was not sent, whatever became of the requirement. */
+    private static Failure forCommand(Version needed, Failure failure) {
+        if (Calls.isUnknownKind(CallKind.REQUIRE_VERSION, failure.text())) {
+            return refusal(
+                    needed,
+                    "the leader, " + Ids.nameOf(failure.leader())
+                            + ", or the member that forwards to it runs an older Coracle");
+        }
+        return failure.certainty() == Failure.Certainty.UNKNOWN
+                ? refusal(needed, "the leader has not confirmed it (" + failure.text() + ")")
+                : failure;
+    }
+
+    /** Every release reports this kind at once, as a refusal that may be retried. It would not know a new kind. */
+    static Failure refusal(Version needed, String obstacles) {
+        return Replies.failure(
+                Failure.Kind.REFUSED_TRANSFER,
+                "the command needs " + needed + ": " + obstacles + ". Try again when every member runs that version");
+    }
+}

@@ -1,0 +1,145 @@
+package dev.coracle.internal.version;
+
+import dev.coracle.codec.Dialect;
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.state.Envelope;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import dev.coracle.raft.RawNode;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.LongFunction;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Raises the version that the cluster requires, on the leader:
+ *
+ * <ol>
+ *   <li>Asks all members for their versions, so that a refused command leaves the way back open.
+ *   <li>Raises the {@link VersionFloor} of each. None of them adds an older node after its answer.
+ *   <li>Commits an entry without effect, which decides every addition that they proposed before.
+ *   <li>Checks that no member was added. From here on, all present and future members have the floor.
+ *   <li>Commits the requirement, which is now safe however late it happens and whoever leads meanwhile.
+ * </ol>
+ */
+public final class VersionRaise implements RequireVersionTask.Leader {
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+
+    /** Every release applies the update of a non-member without effect. */
+    private static final Envelope.RecordMember BARRIER = new Envelope.RecordMember(RawNode.NONE, "", 0);
+
+    private final VersionFloor floor;
+    private final VersionCall calls;
+    private final Timing timing;
+
+    /** The raises in progress, which concurrent requests share. Each completes with its failure, if it has one. */
+    private final Map<Version, CompletableFuture<Optional<Failure>>> running = new ConcurrentHashMap<>();
+
+    public VersionRaise(VersionFloor floor, VersionCall calls, Timing timing) {
+        this.floor = floor;
+        this.calls = calls;
+        this.timing = timing;
+    }
+
+    @Override
+    public void require(Version needed, TaskContext local, long deadlineNanos, Reply<Done> reply) {
+        if (local.file().dialect() != Dialect.NATIVE) {
+            reply.failed(Replies.refused("the command needs " + needed
+                    + ", and a cluster of raft-rs's dialect cannot require versions: do not set commandVersion"));
+            return;
+        }
+        CompletableFuture<Optional<Failure>> outcome = shared(needed, local).copy();
+        Failure late =
+                Replies.failure(Failure.Kind.CHANGE_PENDING, "not all members have confirmed " + needed + " yet");
+        local.timer()
+                .schedule(
+                        () -> outcome.complete(Optional.of(late)),
+                        Math.max(0, Math.min(timing.requestNanos(), deadlineNanos - timing.nanoTime())));
+        var unused = outcome.thenAccept(failure -> failure.ifPresentOrElse(reply::failed, () -> reply.done(Done.DONE)));
+    }
+
+    private CompletableFuture<Optional<Failure>> shared(Version needed, TaskContext local) {
+        CompletableFuture<Optional<Failure>> outcome = new CompletableFuture<>();
+        CompletableFuture<Optional<Failure>> other = running.putIfAbsent(needed, outcome);
+        if (other != null) {
+            return other;
+        }
+        Consumer<Optional<Failure>> end = failure -> {
+            running.remove(needed);
+            outcome.complete(failure);
+        };
+        new Round(
+                        needed,
+                        local,
+                        Replies.of(done -> end.accept(Optional.empty()), failure -> end.accept(Optional.of(failure))))
+                .begin();
+        return outcome;
+    }
+
+    private final class Round {
+        private final Version needed;
+        private final TaskContext local;
+        private final Reply<Done> reply;
+        private final long deadlineNanos = timing.requestDeadlineNanos();
+
+        Round(Version needed, TaskContext local, Reply<Done> reply) {
+            this.needed = needed;
+            this.local = local;
+            this.reply = reply;
+        }
+
+        void begin() {
+            local.withMembership(deadlineNanos, reply, membership -> {
+                Set<Long> members = membership.table().members().keySet();
+                if (membership.table().required().covers(needed)) {
+                    reply.done(Done.DONE);
+                } else {
+                    askAll(members, Version.NONE, () -> askAll(members, needed, () -> finish(members)));
+                }
+            });
+        }
+
+        private void askAll(Set<Long> members, Version newFloor, Runnable next) {
+            LongFunction<CompletableFuture<VersionCall.Answer>> ask =
+                    id -> id == local.node().id()
+                            ? floor.raise(newFloor)
+                            : calls.ask(id, local.contacts().addressOf(id), newFloor);
+            calls.collect(members, ask, deadlineNanos, answers -> {
+                String obstacles = VersionCall.obstacles(answers, needed);
+                if (obstacles.isEmpty()) {
+                    next.run();
+                } else {
+                    reply.failed(VersionGate.refusal(needed, obstacles));
+                }
+            });
+        }
+
+        private void finish(Set<Long> raised) {
+            commit(BARRIER.encode(), () -> {
+                if (!raised.containsAll(
+                        local.replica().membership().table().members().keySet())) {
+                    begin();
+                    return;
+                }
+                commit(new Envelope.RequireVersion(needed).encode(), () -> {
+                    LOG.info("the cluster requires {} from now on", needed);
+                    reply.done(Done.DONE);
+                });
+            });
+        }
+
+        private void commit(byte[] entry, Runnable next) {
+            local.node().propose(entry, deadlineNanos, Replies.onDone(reply, result -> next.run()));
+        }
+    }
+}
