@@ -270,6 +270,9 @@ public final class Inspector<C> {
         StringBuilder text = new StringBuilder();
         if (file != null) {
             line(text, "Node", name(file));
+            if (!file.floor().isNone()) {
+                line(text, "Requires", file.floor().toString());
+            }
         }
         HardState state = contents.hardState();
         line(

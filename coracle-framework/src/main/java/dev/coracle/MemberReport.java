@@ -1,5 +1,6 @@
 package dev.coracle;
 
+import dev.coracle.internal.settings.Version;
 import dev.coracle.internal.status.ClusterProblems;
 import dev.coracle.node.Vitals;
 import java.time.Duration;
@@ -22,6 +23,9 @@ import java.util.List;
  * @param warnings what an operator should look at, a sentence each
  * @param unreadyReason why it is not {@linkplain RaftStatus#isReady ready}; empty if it is, or if its version does not say
  * @param vitals early signs of trouble; {@link Vitals#UNKNOWN} if its version reports none
+ * @param level which formats its Coracle can read: 1 and 2 for the first two releases, 3 since members state their
+ *     versions; 0 if it is unknown
+ * @param applicationVersion its {@link RaftBuilder#applicationVersion}
  */
 public record MemberReport(
         Member member,
@@ -37,14 +41,16 @@ public record MemberReport(
         long usableBytes,
         List<String> warnings,
         String unreadyReason,
-        Vitals vitals) {
+        Vitals vitals,
+        int level,
+        int applicationVersion) {
 
     /** Copies the list. */
     public MemberReport {
         warnings = List.copyOf(warnings);
     }
 
-    /** A report without readiness and vitals. */
+    /** A report without readiness, vitals, level and application version. */
     public MemberReport(
             Member member,
             String silence,
@@ -72,7 +78,9 @@ public record MemberReport(
                 usableBytes,
                 warnings,
                 "",
-                Vitals.UNKNOWN);
+                Vitals.UNKNOWN,
+                0,
+                0);
     }
 
     /**
@@ -96,5 +104,19 @@ public record MemberReport(
     /** Whether the member answered. */
     public boolean isAnswered() {
         return silence.isEmpty();
+    }
+
+    /** Whether the member runs, but is too old to {@linkplain #isAnswered answer} with a report. */
+    public boolean isOld() {
+        return level == Version.FIRST_LEVEL;
+    }
+
+    /** Coracle's version and level and the application's version, as far as they are known, for people. */
+    public String versionText() {
+        if (level == 0) {
+            return version;
+        }
+        return (version.isEmpty() ? "" : version + ", ") + "level " + level
+                + (level < Version.STATED_LEVEL ? "" : ", application " + applicationVersion);
     }
 }

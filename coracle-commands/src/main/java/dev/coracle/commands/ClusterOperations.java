@@ -88,11 +88,13 @@ final class ClusterOperations {
         ArrayNode members = json.putArray("members");
         for (MemberReport report : reports) {
             ObjectNode member = describe(report.member(), members.addObject());
+            member.put("level", report.level());
             if (!report.isAnswered()) {
                 member.put("silence", report.silence());
                 continue;
             }
             member.put("version", report.version())
+                    .put("applicationVersion", report.applicationVersion())
                     .put("term", report.term())
                     .put("leader", Long.toUnsignedString(report.leader()))
                     .put("leaderForMillis", report.leaderFor().toMillis())
@@ -275,7 +277,8 @@ final class ClusterOperations {
         int run(ClusterClient client, PrintWriter out) {
             List<MemberReport> reports = RunningCluster.await(client.status());
             Member lost = RunningCluster.member(client, id);
-            if (reports.stream().anyMatch(report -> report.member().id() == id && report.isAnswered())) {
+            if (reports.stream()
+                    .anyMatch(report -> report.member().id() == id && (report.isAnswered() || report.isOld()))) {
                 throw new CommandFailedException(ClusterTable.name(id) + " at " + lost.address()
                         + " answers: add the new member first, then remove this one");
             }

@@ -44,6 +44,13 @@ final class ClusterTable {
     private static List<String> row(MemberReport report, long commit) {
         Member member = report.member();
         String id = Long.toUnsignedString(member.id());
+        if (report.isOld()) {
+            return List.of(
+                    id,
+                    member.address(),
+                    member.role().name().toLowerCase(Locale.ROOT),
+                    "old version (" + report.versionText() + ")");
+        }
         if (!report.isAnswered()) {
             return List.of(id, member.address(), role(report), "does not answer");
         }
@@ -57,7 +64,7 @@ final class ClusterTable {
                 String.valueOf(Math.max(0, commit - report.applied())),
                 String.valueOf(report.snapshotIndex()),
                 report.usableBytes() < 0 ? "-" : bytes(report.usableBytes()),
-                report.version().isEmpty() ? "-" : report.version());
+                report.versionText());
     }
 
     private static String role(MemberReport report) {

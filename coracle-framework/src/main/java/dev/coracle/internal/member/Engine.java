@@ -181,7 +181,13 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
                 settings, directory, world.clock(), worker, node::hasReplayed, this::wasAlwaysAlone, lifecycle::stop);
 
         status = new LocalStatus(
-                node, view, directory, counters, List.of(founderCheck::warnings, protocol::warnings), timing);
+                node,
+                view,
+                directory,
+                counters,
+                List.of(founderCheck::warnings, protocol::warnings),
+                timing,
+                settings.version());
         reports = new ReportCollector(status, network, worker, timer, timing);
         snapshots =
                 new SnapshotTaker(this::context, view::members, route, settings.requestTimeout, timing.electionNanos());

@@ -39,7 +39,10 @@ public final class ClusterProblems {
     public static int toleratedFailures(List<MemberReport> reports) {
         List<MemberReport> voters =
                 reports.stream().filter(ClusterProblems::isVoter).toList();
-        int spare = (int) voters.stream().filter(MemberReport::isAnswered).count() - (voters.size() / 2 + 1);
+        int spare = (int) voters.stream()
+                        .filter(report -> report.isAnswered() || report.isOld())
+                        .count()
+                - (voters.size() / 2 + 1);
         if (spare < 0 || reports.stream().allMatch(report -> report.leader() == 0)) {
             return -1;
         }
@@ -75,7 +78,10 @@ public final class ClusterProblems {
         long voters = reports.stream().filter(ClusterProblems::isVoter).count();
         long unreachable = 0;
         for (MemberReport report : reports) {
-            if (!report.isAnswered()) {
+            if (report.isOld()) {
+                found.add(
+                        Ids.nameOf(report.member().id()) + " runs an old version, which reports no status: upgrade it");
+            } else if (!report.isAnswered()) {
                 found.add(Ids.nameOf(report.member().id()) + " does not answer: " + report.silence());
                 unreachable += isVoter(report) ? 1 : 0;
             } else if (leaderVitals(reports)

@@ -8,6 +8,7 @@ import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.local.MemberView;
 import dev.coracle.internal.local.NodeSlot;
 import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.settings.Version;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.RawNode;
@@ -26,6 +27,7 @@ public final class LocalStatus {
     private final ActivityCounters counters;
     private final List<Supplier<List<String>>> warnings;
     private final Timing timing;
+    private final Version stated;
 
     public LocalStatus(
             NodeSlot node,
@@ -33,13 +35,15 @@ public final class LocalStatus {
             DataDirectory directory,
             ActivityCounters counters,
             List<Supplier<List<String>>> warnings,
-            Timing timing) {
+            Timing timing,
+            Version stated) {
         this.node = node;
         this.view = view;
         this.directory = directory;
         this.counters = counters;
         this.warnings = warnings;
         this.timing = timing;
+        this.stated = stated;
     }
 
     public void status(long deadlineNanos, Reply<RaftStatus> reply) {
@@ -82,7 +86,7 @@ public final class LocalStatus {
                 .filter(member -> member.id() == node.id())
                 .findFirst()
                 .orElseGet(() -> Member.voter(node.id(), directory.member().address()));
-        return StatusCall.of(self, status, version, leaderFor(), directory.usableBytes());
+        return StatusCall.of(self, status, version, stated, leaderFor(), directory.usableBytes());
     }
 
     /** The time since this member learned of the current leader. */

@@ -9,6 +9,7 @@ import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.Calls;
+import dev.coracle.internal.settings.Version;
 import dev.coracle.node.Vitals;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -40,12 +41,30 @@ public final class StatusCall {
         });
     }
 
-    /** The report for a member that did not reply. */
+    /** The report for a member that did not reply, or does not know the call. */
     static MemberReport silent(Member member, String reason) {
-        return new MemberReport(member, reason, "", 0, 0, Duration.ZERO, 0, 0, 0, 0, -1, List.of());
+        boolean old = Calls.isUnknownKind(CallKind.STATUS, reason);
+        return new MemberReport(
+                member,
+                old ? "its version reports no status" : reason,
+                "",
+                0,
+                0,
+                Duration.ZERO,
+                0,
+                0,
+                0,
+                0,
+                -1,
+                List.of(),
+                "",
+                Vitals.UNKNOWN,
+                old ? Version.FIRST_LEVEL : 0,
+                0);
     }
 
-    static MemberReport of(Member member, RaftStatus status, String version, Duration leaderFor, long usableBytes) {
+    static MemberReport of(
+            Member member, RaftStatus status, String version, Version stated, Duration leaderFor, long usableBytes) {
         return new MemberReport(
                 member,
                 "",
@@ -60,7 +79,9 @@ public final class StatusCall {
                 usableBytes,
                 status.warnings(),
                 status.activity().unreadyReason(),
-                status.activity().vitals());
+                status.activity().vitals(),
+                stated.level(),
+                stated.application());
     }
 
     /** Encodes a report without its member, which the requester already knows. */
@@ -83,7 +104,9 @@ public final class StatusCall {
                 .int32(vitals.toleratedFailures())
                 .int64(vitals.unappliedAge().toMillis())
                 .int64(vitals.usableBytes());
-        return out.toByteArray();
+        return new Version(report.level(), report.applicationVersion())
+                .write(out)
+                .toByteArray();
     }
 
     /** Ignores trailing bytes, which later versions may add. */
@@ -113,6 +136,7 @@ public final class StatusCall {
                     Duration.ofMillis(in.int64("unappliedAge")),
                     in.int64("usableBytes"));
         }
+        Version stated = in.hasMore() ? Version.read(in) : new Version(Version.SECOND_LEVEL, 0);
         return new MemberReport(
                 member,
                 "",
@@ -127,6 +151,8 @@ public final class StatusCall {
                 usableBytes,
                 warnings,
                 unreadyReason,
-                vitals);
+                vitals,
+                stated.level(),
+                stated.application());
     }
 }
