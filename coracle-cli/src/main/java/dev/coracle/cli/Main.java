@@ -4,6 +4,7 @@ import dev.coracle.benchmarks.BenchCommand;
 import dev.coracle.cli.torture.TortureCommand;
 import dev.coracle.commands.ClusterCommand;
 import dev.coracle.commands.DescribeCommand;
+import dev.coracle.commands.OptionsFromEnvironment;
 import dev.coracle.commands.WalCommand;
 import dev.coracle.examples.demo.Demo;
 import dev.coracle.examples.memstore.Memstore;
@@ -77,8 +78,24 @@ public final class Main {
         }
         return program.setOut(out)
                 .setErr(err)
+                .setParameterExceptionHandler(Main::onWrongArguments)
                 .setExecutionExceptionHandler(Main::onFailure)
                 .execute(arguments);
+    }
+
+    /** Prints the error without the whole usage, which would scroll it out of sight. */
+    private static int onWrongArguments(CommandLine.ParameterException failure, String[] ignored) {
+        CommandLine.Model.CommandSpec command = failure.getCommandLine().getCommandSpec();
+        PrintWriter err = failure.getCommandLine().getErr();
+        String text = String.valueOf(failure.getMessage());
+        err.println(
+                command.preprocessor() instanceof OptionsFromEnvironment options ? options.withSources(text) : text);
+        CommandLine.UnmatchedArgumentException.printSuggestions(failure, err);
+        if (!command.subcommands().isEmpty()) {
+            err.println("Commands: " + String.join(", ", command.subcommands().keySet()));
+        }
+        err.println("See '" + command.qualifiedName() + " --help'.");
+        return CommandLine.ExitCode.USAGE;
     }
 
     private static int onFailure(Exception failure, CommandLine command, CommandLine.ParseResult ignored) {

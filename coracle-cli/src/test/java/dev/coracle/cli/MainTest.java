@@ -34,7 +34,7 @@ class MainTest {
     @Test
     void anUnknownCommandIsAUsageError() {
         assertThat(run("zzz")).isEqualTo(2);
-        assertThat(err.toString()).contains("'zzz'").contains("Usage: coracle");
+        assertThat(err.toString()).contains("'zzz'", "See 'coracle --help'.").doesNotContain("Usage");
         assertThat(out.toString()).isEmpty();
     }
 
@@ -47,7 +47,16 @@ class MainTest {
     @Test
     void noCommandIsAUsageError() {
         assertThat(run()).isEqualTo(2);
-        assertThat(err.toString()).startsWith("Missing command").contains("Usage: coracle");
+        assertThat(err.toString()).startsWith("Missing command").contains("Commands: demo, memstore");
+    }
+
+    @Test
+    void aWrongSettingIsReportedBrieflyWithItsFileAndKey(@TempDir Path folder) throws IOException {
+        Path file = Files.writeString(folder.resolve("a.toml"), "memstore.raft_addr = 'nowhere'");
+        assertThat(run("memstore", "--config", file.toString())).isEqualTo(2);
+        assertThat(err.toString())
+                .hasLineCount(2)
+                .contains("must be host:port", file + ": memstore.raft_addr", "coracle memstore --help");
     }
 
     @Test

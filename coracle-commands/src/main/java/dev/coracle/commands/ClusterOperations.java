@@ -8,6 +8,7 @@ import dev.coracle.Member;
 import dev.coracle.MemberChanges;
 import dev.coracle.MemberReport;
 import java.io.PrintWriter;
+import java.time.Duration;
 import java.time.LocalTime;
 import java.time.ZoneId;
 import java.time.temporal.ChronoUnit;
@@ -112,18 +113,19 @@ final class ClusterOperations {
     static final class Watch extends Operation {
         @Option(
                 names = "--every",
-                paramLabel = "SECONDS",
-                defaultValue = "2",
+                paramLabel = "DURATION",
+                defaultValue = "2s",
+                converter = DurationConverter.class,
                 description = "How long the pauses are (default: ${DEFAULT-VALUE}).")
-        private int seconds;
+        private Duration interval = Duration.ZERO;
 
         @Option(names = "--times", paramLabel = "N", description = "Ends after so many times.")
         private int times = Integer.MAX_VALUE;
 
         @Override
         int run(ClusterClient client, PrintWriter out) {
-            if (seconds < 1) {
-                throw new IllegalArgumentException("--every: " + seconds + " must be at least 1");
+            if (interval.toMillis() < 100) {
+                throw new IllegalArgumentException("--every: " + interval.toMillis() + "ms must be at least 100ms");
             }
             for (int i = 0; i < times; i++) {
                 if (i > 0 && !pause()) {
@@ -142,7 +144,7 @@ final class ClusterOperations {
 
         private boolean pause() {
             try {
-                TimeUnit.SECONDS.sleep(seconds);
+                TimeUnit.MILLISECONDS.sleep(interval.toMillis());
                 return true;
             } catch (InterruptedException e) {
                 return false;

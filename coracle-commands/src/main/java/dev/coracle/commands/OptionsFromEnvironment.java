@@ -3,11 +3,13 @@ package dev.coracle.commands;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.Stack;
+import java.util.StringJoiner;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.IParameterPreprocessor;
@@ -18,10 +20,13 @@ import picocli.CommandLine.Model.OptionSpec;
 
 /**
  * Gives a command the options that its arguments lack from the environment: {@code --data-dir} is also {@code
- * CORACLE_DATA_DIR}. An argument wins over a variable, and an empty variable counts as none. Set it as a command's {@code
- * preprocessor}.
+ * CORACLE_DATA_DIR}. An argument wins over a variable, and an empty variable counts as none. Two variables for options that exclude
+ * each other are refused. Set it as a command's {@code preprocessor}.
  */
 public class OptionsFromEnvironment implements IParameterPreprocessor {
+    /** Where each option that was no argument came from. */
+    private final Map<String, String> sources = new LinkedHashMap<>();
+
     /** Made by picocli, as the annotation of a command asks for it. */
     public OptionsFromEnvironment() {}
 
@@ -30,8 +35,9 @@ public class OptionsFromEnvironment implements IParameterPreprocessor {
     public final boolean preprocess(
             Stack<String> arguments, CommandSpec command, @Nullable ArgSpec unused, Map<String, Object> info) {
         Options options = new Options(arguments, command);
-        options.complete(name -> System.getenv(variable(name)));
-        options.complete(more(command, options::value));
+        sources.clear();
+        sources.putAll(options.complete(name -> System.getenv(variable(name)), OptionsFromEnvironment::variable));
+        sources.putAll(options.complete(more(command, options::value), this::placeOf));
         return false;
     }
 
@@ -47,6 +53,23 @@ public class OptionsFromEnvironment implements IParameterPreprocessor {
      */
     protected UnaryOperator<@Nullable String> more(CommandSpec command, UnaryOperator<@Nullable String> known) {
         return name -> null;
+    }
+
+    /** Where {@link #more} finds an option, such as a file and a key, for errors. */
+    protected String placeOf(String option) {
+        return "the setting for " + option;
+    }
+
+    /** Adds to an error's text where the options that it names were set, unless they were arguments. */
+    public String withSources(String error) {
+        List<String> words = List.of(error.split("[^\\w-]+"));
+        StringJoiner notes = new StringJoiner("; ", " (", ")").setEmptyValue("");
+        sources.forEach((option, place) -> {
+            if (words.contains(option)) {
+                notes.add(option + " is from " + place);
+            }
+        });
+        return error + notes;
     }
 
     /** The options of one call of a command. */
@@ -87,19 +110,28 @@ public class OptionsFromEnvironment implements IParameterPreprocessor {
             return null;
         }
 
-        void complete(UnaryOperator<@Nullable String> source) {
-            for (OptionSpec option : command.options()) {
+        /** Adds the options that earlier sources have left open, and returns their places by their names. */
+        Map<String, String> complete(UnaryOperator<@Nullable String> source, UnaryOperator<String> place) {
+            List<OptionSpec> open = command.options().stream()
+                    .filter(option -> !option.usageHelp() && !option.versionHelp())
+                    .filter(option -> option.longestName().startsWith("--") && !isExcluded(option, command.argGroups()))
+                    .toList();
+            Map<String, String> added = new LinkedHashMap<>();
+            for (OptionSpec option : open) {
                 String name = option.longestName();
-                boolean help = option.usageHelp() || option.versionHelp();
-                if (help || !name.startsWith("--") || isExcluded(option, command.argGroups())) {
-                    continue;
-                }
                 String value = source.apply(name);
-                if (value != null && !value.isEmpty()) {
+                // A flag that is off does not contradict its alternative.
+                boolean redundant = option.typeInfo().isBoolean()
+                        && "false".equalsIgnoreCase(value)
+                        && isExcluded(option, command.argGroups());
+                if (value != null && !value.isEmpty() && !redundant) {
+                    // The parser refuses options that exclude each other.
                     arguments.add(name + "=" + value);
                     given.add(name);
+                    added.put(name, place.apply(name));
                 }
             }
+            return added;
         }
 
         /** Tells whether an option is set already, or another one that it does not go with. */

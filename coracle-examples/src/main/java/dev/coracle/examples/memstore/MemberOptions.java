@@ -8,6 +8,9 @@ import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
 import dev.coracle.TlsFiles;
 import dev.coracle.codec.Dialect;
+import dev.coracle.commands.DurationConverter;
+import dev.coracle.examples.DirectoryConverter;
+import dev.coracle.examples.memstore.MemstoreConfig.Concern;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -43,6 +46,7 @@ final class MemberOptions {
 
     @Option(
             names = "--data-dir",
+            converter = DirectoryConverter.class,
             paramLabel = "DIR",
             description =
                     "Where everything is kept, never wiped; default: memstore-data/HOST-PORT, those of --raft-addr.")
@@ -102,9 +106,10 @@ final class MemberOptions {
 
     @Option(
             names = "--request-timeout",
-            paramLabel = "SECONDS",
-            description = "How long a request may take; default: 5.")
-    private @Nullable Integer requestTimeout;
+            paramLabel = "DURATION",
+            converter = DurationConverter.class,
+            description = "How long a request may take; default: 5s.")
+    private @Nullable Duration requestTimeout;
 
     @Option(
             names = "--max-entry-bytes",
@@ -223,8 +228,9 @@ final class MemberOptions {
     }
 
     /** A member with these options, around its state machine. */
-    RaftBuilder<MapCommand, Boolean, HashStore> builder(HashStore store) throws ConfigException, IOException {
-        MemstoreConfig config = configFile == null ? MemstoreConfig.DEFAULT : MemstoreConfig.read(configFile);
+    RaftBuilder<MapCommand, Boolean, HashStore> builder(HashStore store, MemstoreConfig config)
+            throws ConfigException, IOException {
+        refuseUnsupported(config);
         config.warnings().forEach(LOGGER::warn);
         HostPort raftHost = HostPort.parse("--raft-addr", raftAddress);
         RaftBuilder<MapCommand, Boolean, HashStore> builder = Raft.builder(store, MapCommand.CODEC, MapCommand.RESULT)
@@ -251,7 +257,7 @@ final class MemberOptions {
             builder.tls(TlsFiles.of(certificates.certificate, certificates.key, certificates.authorities));
         }
         if (requestTimeout != null) {
-            builder.requestTimeout(Duration.ofSeconds(requestTimeout));
+            builder.requestTimeout(requestTimeout);
         }
         if (snapshotEntries != null) {
             builder.snapshotEntries(snapshotEntries);
@@ -278,6 +284,20 @@ final class MemberOptions {
         }
         chooseOrigin(builder, advertised);
         return builder;
+    }
+
+    private void refuseUnsupported(MemstoreConfig config) throws ConfigException {
+        if (certificates == null) {
+            config.requireNone(Concern.SECURITY, "nothing would be encrypted: set cert, key and cacert in [memstore]");
+        }
+        if (dataDirectory == null) {
+            config.requireNone(Concern.DATA, "the data would be in " + directory() + ": set data_dir in [memstore]");
+        }
+        if (origin == null && !requireData) {
+            config.requireNone(
+                    Concern.MEMBERSHIP,
+                    "an empty member would begin its own cluster: set peer_addr or cluster_config in [memstore]");
+        }
     }
 
     private void check(MapCommand command, HashStore store) {
@@ -339,8 +359,13 @@ final class MemberOptions {
         } else if (origin.peerAddress != null) {
             builder.join(HostPort.parse("--peer-addr", origin.peerAddress).toString());
         } else if (origin.companions != null) {
+            if (origin.companions.isEmpty()) {
+                throw new IllegalArgumentException(
+                        "--companions: has no address; give host:port, or leave the option out");
+            }
             builder.bootstrap(origin.companions.stream()
-                    .map(companion -> HostPort.parse("--companions", companion).toString())
+                    .map(companion ->
+                            HostPort.parse("--companions", companion.strip()).toString())
                     .toArray(String[]::new));
         } else if (origin.clusterFile != null) {
             List<Member> members = ClusterFile.read(origin.clusterFile);

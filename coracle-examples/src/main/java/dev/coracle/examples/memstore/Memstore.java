@@ -117,11 +117,14 @@ public final class Memstore implements Callable<Integer> {
     }
 
     private int run() throws ConfigException, StartException, StorageException, IOException {
+        MemstoreConfig config = settings().config();
+        UnusedVariables.check(System.getenv(), spec.commandLine().getParseResult())
+                .forEach(LOGGER::warn);
         HostPort webHost = webAddress == null ? null : HostPort.parse("--web-server", webAddress);
         MemberObserver observer = new MemberObserver();
         HashStore store = new HashStore();
         RaftBuilder<MapCommand, Boolean, HashStore> builder =
-                member.builder(store).storageObserver(observer).listener(observer);
+                member.builder(store, config).storageObserver(observer).listener(observer);
 
         AtomicBoolean started = new AtomicBoolean();
         CompletableFuture<Void> told = new CompletableFuture<>();
@@ -154,6 +157,10 @@ public final class Memstore implements Callable<Integer> {
             CompletableFuture.anyOf(told, raft.stopped()).join();
             return raft.stopped().isDone() ? onStopped(raft.stopped().join()) : CommandLine.ExitCode.OK;
         }
+    }
+
+    private SettingsFile settings() {
+        return (SettingsFile) spec.preprocessor();
     }
 
     private @Nullable WebApi startWeb(@Nullable HostPort address) throws IOException {
@@ -191,7 +198,7 @@ public final class Memstore implements Callable<Integer> {
 
     private int failed(@Nullable String text, @Nullable Throwable cause) {
         LOGGER.debug("Failed", cause);
-        spec.commandLine().getErr().println("memstore: " + text);
+        spec.commandLine().getErr().println("memstore: " + settings().withSources(String.valueOf(text)));
         return CommandLine.ExitCode.SOFTWARE;
     }
 }

@@ -4,7 +4,9 @@ import java.math.BigDecimal;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  *     seconds
  * @param clusterName the name of the cluster; {@code cluster_id}
  * @param warnings what the file asks for and this program does not do, one line each
+ * @param unsupported the places of settings without effect that must not be ignored, by what they decide
  */
 record MemstoreConfig(
         Duration tickInterval,
@@ -27,10 +30,18 @@ record MemstoreConfig(
         int heartbeatTicks,
         Duration snapshotInterval,
         String clusterName,
-        List<String> warnings) {
+        List<String> warnings,
+        Map<Concern, String> unsupported) {
+    /** What a setting of raftify decides that only an option can decide here. */
+    enum Concern {
+        DATA,
+        MEMBERSHIP,
+        SECURITY
+    }
+
     /** What holds without a file: the framework's defaults. */
     static final MemstoreConfig DEFAULT =
-            new MemstoreConfig(Duration.ofMillis(100), 10, 1, Duration.ZERO, "default", List.of());
+            new MemstoreConfig(Duration.ofMillis(100), 10, 1, Duration.ZERO, "default", List.of(), Map.of());
 
     private static final BigDecimal LEAST_TICK_SECONDS = new BigDecimal("0.001");
     private static final BigDecimal MOST_TICK_SECONDS = new BigDecimal("60");
@@ -92,8 +103,7 @@ record MemstoreConfig(
     }
 
     /** Reads the settings of a file. */
-    static MemstoreConfig read(Path file) throws ConfigException {
-        TomlTable top = top(file);
+    static MemstoreConfig read(TomlTable top) throws ConfigException {
         List<TomlTable> tables = new ArrayList<>(List.of(top));
         for (String name : TABLES) {
             TomlTable table = top.table(name, KEYS);
@@ -102,10 +112,15 @@ record MemstoreConfig(
             }
         }
         List<String> warnings = new ArrayList<>();
+        Map<Concern, String> unsupported = new EnumMap<>(Concern.class);
         for (TomlTable table : tables) {
             for (String key : WITHOUT_EFFECT) {
                 if (table.has(key)) {
                     warnings.add(table.place(key) + ": has no effect here");
+                    Concern concern = concern(table, key);
+                    if (concern != null) {
+                        unsupported.putIfAbsent(concern, table.place(key));
+                    }
                 }
             }
         }
@@ -142,17 +157,34 @@ record MemstoreConfig(
                 heartbeatTicks,
                 seconds(tables, "snapshot_interval", BigDecimal.ZERO, MOST_SNAPSHOT_SECONDS, DEFAULT.snapshotInterval),
                 name == null ? DEFAULT.clusterName : name.text("cluster_id"),
-                List.copyOf(warnings));
+                List.copyOf(warnings),
+                Map.copyOf(unsupported));
+    }
+
+    /** Refuses a file with an unsupported setting of this concern. Called if no option decides it instead. */
+    void requireNone(Concern concern, String consequence) throws ConfigException {
+        String place = unsupported.get(concern);
+        if (place != null) {
+            throw new ConfigException(place + ": has no effect here, so " + consequence + ", or remove the setting");
+        }
+    }
+
+    private static @Nullable Concern concern(TomlTable table, String key) {
+        return switch (key) {
+            case "log_dir" -> table.hasOtherThan(key, "\".\"", "\"./\"") ? Concern.DATA : null;
+            case "id" -> table.hasOtherThan(key, "0", "1") ? Concern.MEMBERSHIP : null;
+            case "peers", "initial_peers" -> table.hasOtherThan(key, "[]", "{}") ? Concern.MEMBERSHIP : null;
+            case "tls", "server_tls_config", "client_tls_config" ->
+                table.hasOtherThan(key, "false", "{\"enabled\":false}") ? Concern.SECURITY : null;
+            default -> null;
+        };
     }
 
     private static Duration seconds(
             List<TomlTable> tables, String key, BigDecimal least, BigDecimal most, Duration otherwise)
             throws ConfigException {
         TomlTable table = holder(tables, key);
-        return table == null
-                ? otherwise
-                : Duration.ofNanos(
-                        table.number(key, least, most).movePointRight(9).longValue());
+        return table == null ? otherwise : table.duration(key, least, most);
     }
 
     /** The only table that has a value for {@code key}, or null. */

@@ -1,8 +1,10 @@
 package dev.coracle.examples.memstore;
 
 import dev.coracle.commands.OptionsFromEnvironment;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
@@ -14,34 +16,112 @@ final class SettingsFile extends OptionsFromEnvironment {
     /** The table of the file that has them, each without the dashes before it and with underscores for the others. */
     static final String TABLE = "memstore";
 
+    /** The keys for which an empty value means the default. Elsewhere it is probably a template that was not filled in. */
+    private static final Set<String> MAY_BE_EMPTY = Set.of(
+            "web_server",
+            "advertise_addr",
+            "ignore_cluster",
+            "replaces",
+            "priority",
+            "request_timeout",
+            "snapshot_entries",
+            "catch_up_entries",
+            "segment_bytes",
+            "max_entry_bytes",
+            "max_state_bytes");
+
+    // The file is read only once, since it may be a pipe.
+    private MemstoreConfig config = MemstoreConfig.DEFAULT;
+    private @Nullable ConfigException failure;
+    private @Nullable TomlTable options;
+
+    /** The file's settings outside of {@link #TABLE}. */
+    MemstoreConfig config() throws ConfigException {
+        if (failure != null) {
+            throw failure;
+        }
+        return config;
+    }
+
     @Override
     protected UnaryOperator<@Nullable String> more(CommandSpec command, UnaryOperator<@Nullable String> known) {
+        config = MemstoreConfig.DEFAULT;
+        failure = null;
+        options = null;
         String file = known.apply("--config");
         if (file == null) {
             return super.more(command, known);
         }
+        try {
+            TomlTable top = MemstoreConfig.top(Path.of(file));
+            options = optionsIn(top, command);
+            config = MemstoreConfig.read(top);
+        } catch (InvalidPathException e) {
+            throw new ParameterException(command.commandLine(), "--config: " + e.getMessage(), e);
+        } catch (ConfigException e) {
+            if (options == null && known.apply("--raft-addr") == null) {
+                // The parser would only report that option as missing.
+                throw refusal(command, e);
+            }
+            failure = e;
+        }
+        TomlTable table = options;
+        return name -> {
+            try {
+                return table == null ? null : value(table, command.findOption(name));
+            } catch (ConfigException e) {
+                throw refusal(command, e);
+            }
+        };
+    }
+
+    @Override
+    protected String placeOf(String option) {
+        return options == null ? option : options.place(key(option));
+    }
+
+    private static @Nullable TomlTable optionsIn(TomlTable top, CommandSpec command) {
         List<String> keys = command.options().stream()
                 .filter(option -> !option.usageHelp() && !option.hidden())
-                .map(OptionSpec::longestName)
-                .map(SettingsFile::key)
+                .map(option -> key(option.longestName()))
                 .filter(key -> !key.equals("config"))
                 .toList();
-        TomlTable top;
         try {
-            top = MemstoreConfig.top(Path.of(file));
+            return top.table(TABLE, keys);
         } catch (ConfigException e) {
-            if (known.apply("--raft-addr") != null) {
-                // The command can begin, and fails as it reads the file for its other settings.
-                return super.more(command, known);
-            }
-            throw new ParameterException(command.commandLine(), String.valueOf(e.getMessage()), e);
+            throw refusal(command, e);
         }
-        try {
-            TomlTable table = top.table(TABLE, keys);
-            return name -> table == null ? null : table.option(key(String.valueOf(name)));
-        } catch (ConfigException e) {
-            throw new ParameterException(command.commandLine(), String.valueOf(e.getMessage()), e);
+    }
+
+    /** An option's value as it would be typed, or null. The parser checks numbers, durations and flags. */
+    private @Nullable String value(TomlTable table, OptionSpec option) throws ConfigException {
+        String key = key(option.longestName());
+        if (!table.has(key)) {
+            return null;
         }
+        Class<?> type = option.auxiliaryTypes()[0];
+        List<String> values = table.scalars(key, type == String.class || type == Path.class);
+        if (option.isMultiValue() && values.isEmpty()) {
+            return null;
+        }
+        if (!option.isMultiValue() && values.size() > 1) {
+            throw table.bad(key, "must be one value, not a list");
+        }
+        if (values.stream().allMatch(String::isBlank) && !MAY_BE_EMPTY.contains(key)) {
+            throw table.bad(key, "must not be empty; give a value or remove the key");
+        }
+        String value = String.join(",", values);
+        String clusterId = config.clusterName();
+        if (key.equals("cluster_name")
+                && !clusterId.equals(value)
+                && !clusterId.equals(MemstoreConfig.DEFAULT.clusterName())) {
+            throw table.bad(key, "contradicts cluster_id, \"" + clusterId + "\"; keep one");
+        }
+        return value;
+    }
+
+    private static ParameterException refusal(CommandSpec command, ConfigException cause) {
+        return new ParameterException(command.commandLine(), String.valueOf(cause.getMessage()), cause);
     }
 
     private static String key(String option) {

@@ -4,32 +4,34 @@ import com.fasterxml.jackson.core.JsonLocation;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.dataformat.toml.TomlMapper;
+import dev.coracle.commands.DurationConverter;
 import java.io.IOException;
+import java.io.InputStream;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Locale;
-import java.util.StringJoiner;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.TypeConversionException;
 
 /** A table of a TOML file, whose every key must be known: a key with a slip of the pen would be ignored otherwise. */
 final class TomlTable {
-    private static final long MAX_FILE_BYTES = 1 << 20;
+    private static final int MAX_FILE_BYTES = 1 << 20;
 
     private final Path file;
+    private final String source;
     private final String name;
     private final JsonNode node;
 
-    private TomlTable(Path file, String name, JsonNode node, List<String> keys) throws ConfigException {
+    private TomlTable(Path file, String source, String name, JsonNode node, List<String> keys) throws ConfigException {
         this.file = file;
+        this.source = source;
         this.name = name;
         this.node = node;
         if (!node.isObject()) {
@@ -38,7 +40,7 @@ final class TomlTable {
         for (Iterator<String> names = node.fieldNames(); names.hasNext(); ) {
             String key = names.next();
             if (!keys.contains(key)) {
-                throw new ConfigException(place(key) + ": unknown key, " + advice(key, keys));
+                throw new ConfigException(place(key) + ": unknown key, " + Spelling.advice(key, keys));
             }
         }
     }
@@ -49,11 +51,13 @@ final class TomlTable {
      * @param keys those that may stand at its top
      */
     static TomlTable read(Path file, List<String> keys) throws ConfigException {
-        try {
-            if (Files.size(file) > MAX_FILE_BYTES) {
-                throw new ConfigException(file + ": " + Files.size(file) + " bytes, must be at most " + MAX_FILE_BYTES);
+        try (InputStream in = Files.newInputStream(file)) {
+            byte[] bytes = in.readNBytes(MAX_FILE_BYTES + 1);
+            if (bytes.length > MAX_FILE_BYTES) {
+                throw new ConfigException(file + ": is too large, must be at most " + MAX_FILE_BYTES + " bytes");
             }
-            return new TomlTable(file, "", new TomlMapper().readTree(decoded(Files.readAllBytes(file))), keys);
+            String source = decoded(bytes);
+            return new TomlTable(file, source, "", new TomlMapper().readTree(source), keys);
         } catch (NoSuchFileException e) {
             throw new ConfigException(file + ": there is no such file");
         } catch (JsonProcessingException e) {
@@ -67,7 +71,8 @@ final class TomlTable {
 
     /**
      * The text of a file as people save it: UTF-8, or UTF-16 if a byte-order mark says so; lines that end as on any
-     * system; spaces as web pages have them. What is in no such encoding becomes U+FFFD, which does no harm in comments.
+     * system; no-break spaces from web pages. These become tabs, and undecodable bytes U+FFFD: {@link #legible} refuses both
+     * in values.
      */
     private static String decoded(byte[] bytes) {
         boolean wide = bytes.length >= 2
@@ -76,7 +81,7 @@ final class TomlTable {
         String text = new String(bytes, wide ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8)
                 .replace("\r\n", "\n")
                 .replace('\r', '\n')
-                .replace('\u00a0', ' ');
+                .replace('\u00a0', '\t');
         return text.startsWith("\ufeff") ? text.substring(1) : text;
     }
 
@@ -84,7 +89,7 @@ final class TomlTable {
     @Nullable
     TomlTable table(String key, List<String> keys) throws ConfigException {
         JsonNode value = node.get(key);
-        return value == null ? null : new TomlTable(file, path(key), value, keys);
+        return value == null ? null : new TomlTable(file, source, path(key), value, keys);
     }
 
     /** The tables of the array at {@code key}; none if there is no such key. */
@@ -96,25 +101,41 @@ final class TomlTable {
                 throw bad(key, "must be an array of tables");
             }
             for (int i = 0; i < array.size(); i++) {
-                tables.add(new TomlTable(file, path(key) + "[" + i + "]", array.get(i), keys));
+                tables.add(new TomlTable(file, source, path(key) + "[" + i + "]", array.get(i), keys));
             }
         }
         return tables;
     }
 
-    /** The value at {@code key} as it would be typed for an option, a list with commas; null if there is none. */
-    @Nullable
-    String option(String key) {
-        JsonNode value = node.get(key);
-        if (value == null) {
-            return null;
+    /**
+     * The value at {@code key}, or the elements of its list, as they would be typed for an option.
+     *
+     * @param verbatim whether the spelling matters, as in a name: TOML reads {@code 1.10} as 1.1 and {@code 0x10} as 16
+     */
+    List<String> scalars(String key, boolean verbatim) throws ConfigException {
+        JsonNode value = value(key);
+        List<String> texts = new ArrayList<>();
+        for (JsonNode element : value.isArray() ? value : List.of(value)) {
+            if (element.isContainerNode()) {
+                throw bad(key, "must be a plain value, not a table or a nested list");
+            }
+            if (verbatim && !element.isTextual() && !(element.isNumber() && isSpelled(key, element.asText()))) {
+                throw bad(key, "must be a text in quotes");
+            }
+            texts.add(legible(key, element.asText()));
         }
-        if (!value.isArray()) {
-            return value.asText();
-        }
-        StringJoiner list = new StringJoiner(",");
-        value.forEach(element -> list.add(element.asText()));
-        return list.toString();
+        return texts;
+    }
+
+    private boolean isSpelled(String key, String number) {
+        return Pattern.compile("(?m)^[^#\n]*" + key + "[\"']?\\s*=\\s*" + Pattern.quote(number) + "(?![\\w.])")
+                .matcher(source)
+                .find();
+    }
+
+    /** Whether {@code key} has a value that is none of {@code neutral}, which are written as JSON. */
+    boolean hasOtherThan(String key, String... neutral) {
+        return has(key) && !List.of(neutral).contains(node.get(key).toString());
     }
 
     /** Whether {@code key} has a value. */
@@ -143,18 +164,29 @@ final class TomlTable {
         return value.longValue();
     }
 
-    /** The number at {@code key}, from {@code least} to {@code most}. */
-    BigDecimal number(String key, BigDecimal least, BigDecimal most) throws ConfigException {
+    /** The duration at {@code key}, from {@code least} to {@code most} seconds: a number of seconds, or a text with a unit. */
+    Duration duration(String key, BigDecimal least, BigDecimal most) throws ConfigException {
         JsonNode value = value(key);
+        String rule =
+                "must be a number from " + least + " to " + most + ", in seconds, or such a duration as in \"5s\"";
+        BigDecimal seconds;
         // Infinity and NaN are numbers to TOML, and have no decimal value.
-        boolean finite =
-                value.isNumber() && !Double.isInfinite(value.doubleValue()) && !Double.isNaN(value.doubleValue());
-        if (!finite
-                || value.decimalValue().compareTo(least) < 0
-                || value.decimalValue().compareTo(most) > 0) {
-            throw bad(key, "must be a number from " + least + " to " + most);
+        if (value.isNumber() && Double.isFinite(value.doubleValue())) {
+            seconds = value.decimalValue();
+        } else if (value.isTextual() && value.textValue().matches(".*[a-zA-Z]")) {
+            try {
+                seconds = BigDecimal.valueOf(
+                        new DurationConverter().convert(value.textValue()).toNanos(), 9);
+            } catch (TypeConversionException e) {
+                throw bad(key, rule);
+            }
+        } else {
+            throw bad(key, rule);
         }
-        return value.decimalValue();
+        if (seconds.compareTo(least) < 0 || seconds.compareTo(most) > 0) {
+            throw bad(key, rule);
+        }
+        return Duration.ofNanos(seconds.movePointRight(9).longValue());
     }
 
     /** The text at {@code key}. */
@@ -163,10 +195,19 @@ final class TomlTable {
         if (!value.isTextual()) {
             throw bad(key, "must be a text");
         }
-        if (value.textValue().indexOf('\ufffd') >= 0) {
+        return legible(key, value.textValue());
+    }
+
+    private String legible(String key, String text) throws ConfigException {
+        if (text.indexOf('\ufffd') >= 0) {
             throw bad(key, "has characters that are no UTF-8; save the file in that encoding");
         }
-        return value.textValue();
+        if (text.chars().anyMatch(Character::isISOControl)) {
+            throw bad(
+                    key,
+                    "has a no-break space or a control character; retype it, in single quotes if it has backslashes");
+        }
+        return text;
     }
 
     /** A complaint about the value at {@code key}, with the rule that it breaks. */
@@ -191,30 +232,6 @@ final class TomlTable {
     /** The whole key. */
     String path(String key) {
         return name.isEmpty() ? key : name + "." + key;
-    }
-
-    private static String advice(String unknown, List<String> keys) {
-        String typed = unknown.toLowerCase(Locale.ROOT).replace('-', '_');
-        String nearest = Collections.min(keys, Comparator.comparingInt(key -> distance(typed, key)));
-        return distance(typed, nearest) <= Math.max(2, nearest.length() / 3)
-                ? "did you mean " + nearest + "?"
-                : "must be one of " + String.join(", ", keys);
-    }
-
-    /** How many characters must be put in, taken out or replaced to make one text of the other. */
-    private static int distance(String from, String to) {
-        int[] row = new int[to.length() + 1];
-        Arrays.setAll(row, i -> i);
-        for (int i = 1; i <= from.length(); i++) {
-            int diagonal = row[0];
-            row[0] = i;
-            for (int j = 1; j <= to.length(); j++) {
-                int replaced = diagonal + (from.charAt(i - 1) == to.charAt(j - 1) ? 0 : 1);
-                diagonal = row[j];
-                row[j] = Math.min(replaced, 1 + Math.min(row[j - 1], row[j]));
-            }
-        }
-        return row[to.length()];
     }
 
     private static String firstLine(String text) {

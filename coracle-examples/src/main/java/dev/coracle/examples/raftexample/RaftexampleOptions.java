@@ -1,5 +1,7 @@
 package dev.coracle.examples.raftexample;
 
+import dev.coracle.commands.DurationConverter;
+import dev.coracle.examples.DirectoryConverter;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -77,13 +79,15 @@ final class RaftexampleOptions {
 
     @Option(
             names = "--timeout",
-            defaultValue = "PT5S",
+            defaultValue = "5s",
+            converter = DurationConverter.class,
             description = "how long a request waits at most. Default ${DEFAULT-VALUE}")
     Duration timeout = Duration.ofSeconds(5);
 
     @Option(
             names = "--directory",
             defaultValue = ".",
+            converter = DirectoryConverter.class,
             description = "where the data directories are. Default: here, as the Go program has them")
     Path directory = Path.of(".");
 

@@ -22,7 +22,7 @@ class ConfigTest {
 
     @Test
     void readsTheFileOfRaftify() throws Exception {
-        MemstoreConfig config = MemstoreConfig.read(file("""
+        MemstoreConfig config = read(file("""
                 save_compacted_logs = false
                 compacted_log_size_threshold = 1073741824
 
@@ -56,7 +56,7 @@ class ConfigTest {
                 [tls]
                 cert_path = "/path/cert"
                 """);
-        MemstoreConfig config = MemstoreConfig.read(file);
+        MemstoreConfig config = read(file);
         assertThat(config.tickInterval()).isEqualTo(Duration.ofMillis(50));
         assertThat(config.electionTicks()).isEqualTo(20);
         assertThat(config.heartbeatTicks()).isEqualTo(3);
@@ -73,7 +73,7 @@ class ConfigTest {
     @Test
     void aSettingStandsInOnePlace() throws Exception {
         Path file = file("tick_interval = 1\nraft_config.tick_interval = 2");
-        assertThatThrownBy(() -> MemstoreConfig.read(file))
+        assertThatThrownBy(() -> read(file))
                 .hasMessage(file + ": raft_config.tick_interval: 2 is there twice, also as tick_interval; keep one");
     }
 
@@ -91,16 +91,16 @@ class ConfigTest {
         Path file = folder.resolve("saved.toml");
         for (byte[] bytes : saved) {
             Files.write(file, bytes);
-            assertThat(MemstoreConfig.read(file).electionTicks()).isEqualTo(7);
+            assertThat(read(file).electionTicks()).isEqualTo(7);
         }
         Files.write(file, "cluster_id = 'é'".getBytes(StandardCharsets.ISO_8859_1));
-        assertThatThrownBy(() -> MemstoreConfig.read(file)).hasMessageContaining("cluster_id", "no UTF-8");
+        assertThatThrownBy(() -> read(file)).hasMessageContaining("cluster_id", "no UTF-8");
     }
 
     @Test
     void whatIsLeftOutHasTheDefaultOfTheFramework() throws Exception {
-        assertThat(MemstoreConfig.read(file(""))).isEqualTo(MemstoreConfig.DEFAULT);
-        MemstoreConfig config = MemstoreConfig.read(file("[raft_config]\nheartbeat_tick = 2\n"));
+        assertThat(read(file(""))).isEqualTo(MemstoreConfig.DEFAULT);
+        MemstoreConfig config = read(file("[raft_config]\nheartbeat_tick = 2\n"));
         assertThat(config.heartbeatTicks()).isEqualTo(2);
         assertThat(config.electionTicks()).isEqualTo(10);
     }
@@ -108,7 +108,7 @@ class ConfigTest {
     @Test
     void whatIsAskedForAndNotDoneIsWarnedAbout() throws Exception {
         Path file = file("save_compacted_logs = true\n[raft_config]\nomit_heartbeat_log = false\n");
-        assertThat(MemstoreConfig.read(file).warnings())
+        assertThat(read(file).warnings())
                 .hasSize(2)
                 .allMatch(warning -> warning.startsWith(file + ": "))
                 .anyMatch(warning -> warning.contains("save_compacted_logs"))
@@ -142,7 +142,7 @@ class ConfigTest {
             """)
     void settingsThatBreakARuleAreRefused(String text, String complaint) throws IOException {
         Path file = file(text);
-        assertThatThrownBy(() -> MemstoreConfig.read(file))
+        assertThatThrownBy(() -> read(file))
                 .isInstanceOf(ConfigException.class)
                 .hasMessageStartingWith(file + ": ")
                 .hasMessageContaining(complaint)
@@ -180,7 +180,7 @@ class ConfigTest {
     @CsvSource(delimiter = '|', textBlock = """
             ip = '127.0.0.1', port = 1, node_id = 1                                     | raft.peers[1].role: is missing
             port = 1, node_id = 1, role = 'voter'                                       | raft.peers[1].ip: is missing
-            ip = 'localhost', port = 1, node_id = 1, role = 'voter'                     | raft.peers[1].ip: "localhost" must be an IPv4
+            ip = 'localho:1', port = 1, node_id = 1, role = 'voter'                     | raft.peers[1].ip: "localho:1" must be an IPv4
             ip = '127.0.0.256', port = 1, node_id = 1, role = 'voter'                   | raft.peers[1].ip: "127.0.0.256" must be
             ip = ':::1', port = 1, node_id = 1, role = 'voter'                          | raft.peers[1].ip: ":::1" must be
             ip = 1, port = 1, node_id = 1, role = 'voter'                               | raft.peers[1].ip: 1 must be a text
@@ -219,11 +219,11 @@ class ConfigTest {
     @Test
     void aFileThatCannotBeReadIsNamed() throws IOException {
         Path missing = folder.resolve("missing.toml");
-        assertThatThrownBy(() -> MemstoreConfig.read(missing)).hasMessage(missing + ": there is no such file");
-        assertThatThrownBy(() -> MemstoreConfig.read(folder)).hasMessageStartingWith(folder + ": cannot be read");
+        assertThatThrownBy(() -> read(missing)).hasMessage(missing + ": there is no such file");
+        assertThatThrownBy(() -> read(folder)).hasMessageStartingWith(folder + ": cannot be read");
         Path large = folder.resolve("large.toml");
         Files.write(large, new byte[(1 << 20) + 1]);
-        assertThatThrownBy(() -> MemstoreConfig.read(large)).hasMessageContaining("must be at most 1048576");
+        assertThatThrownBy(() -> read(large)).hasMessageContaining("must be at most 1048576");
     }
 
     @ParameterizedTest
@@ -240,6 +240,25 @@ class ConfigTest {
         for (String text : new String[] {"127.0.0.1:0", "localhost:65535", "[::1]:80", "node-1.example:7"}) {
             assertThat(HostPort.parse("--raft-addr", text)).hasToString(text);
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"ip, localhost", "host, coracle-0.coracle", "host, 1a.example.", "host, 127.0.0.1"})
+    void membersMayHaveHostNames(String key, String host) throws Exception {
+        Path file = file("raft.peers = [{ %s = '%s', port = 9, node_id = 1, role = 'voter' }]".formatted(key, host));
+        assertThat(ClusterFile.read(file)).containsExactly(Member.voter(1, host + ":9"));
+    }
+
+    @Test
+    void durationsMayHaveUnits() throws Exception {
+        MemstoreConfig config = read(file("tick_interval = '50ms'\nsnapshot_interval = '1h30m'"));
+        assertThat(config.tickInterval()).hasMillis(50);
+        assertThat(config.snapshotInterval()).hasMinutes(90);
+        assertThatThrownBy(() -> read(file("tick_interval = '2m'"))).hasMessageContaining("from 0.001 to 60");
+    }
+
+    private static MemstoreConfig read(Path file) throws ConfigException {
+        return MemstoreConfig.read(MemstoreConfig.top(file));
     }
 
     private Path file(String text) throws IOException {
