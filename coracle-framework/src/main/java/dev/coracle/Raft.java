@@ -20,6 +20,7 @@ import dev.coracle.node.StorageException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -244,6 +245,14 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      */
     public RaftStatus status() {
         return await(statusAsync());
+    }
+
+    /**
+     * When this member's certificate or one of its signers expires, whichever is first. Empty without TLS, or with
+     * credentials that do not reveal their certificate. Does not wait.
+     */
+    public Optional<Instant> certificateExpiry() {
+        return engine.certificate().expiry();
     }
 
     /** What this member knows about itself, without waiting. */

@@ -1,37 +1,29 @@
 package dev.coracle;
 
-import dev.coracle.internal.base.Logging;
-import dev.coracle.internal.tls.LoggingTrustManager;
-import dev.coracle.internal.tls.PemFile;
+import dev.coracle.internal.tls.CredentialFiles;
+import dev.coracle.internal.tls.Credentials;
+import dev.coracle.internal.world.RealClock;
 import io.grpc.ChannelCredentials;
 import io.grpc.ServerCredentials;
-import io.grpc.TlsChannelCredentials;
-import io.grpc.TlsServerCredentials;
-import io.grpc.util.AdvancedTlsX509KeyManager;
-import io.grpc.util.AdvancedTlsX509TrustManager;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
 import java.nio.file.Path;
-import java.nio.file.attribute.FileTime;
-import java.security.GeneralSecurityException;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import org.jspecify.annotations.Nullable;
 
 /**
- * TLS with certificates in PEM files, for both sides of every connection: each must have a certificate that one of the
- * authorities has signed. Files that change are read again within ten seconds, and count for new connections; as long as they
- * cannot be read, or do not fit together, the certificates before stay in force.
+ * Mutual TLS with certificates in files: both sides of a connection need a certificate that one of the authorities has signed.
+ * Each file may be PEM, DER, PKCS #12 or JKS, and a key may be PKCS #8, PKCS #1 or SEC1.
+ *
+ * <p>Changed files are read again within ten seconds. A certificate that is unreadable, expired or not the key's never replaces
+ * a valid one. Removing an authority closes the connections that relied on it.
  *
  * <pre>{@code
  * builder.tls(TlsFiles.of(Path.of("member.pem"), Path.of("member.key"), Path.of("authorities.pem")));
  * }</pre>
  */
 public final class TlsFiles {
-    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
-
     private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /** Has the one worker of the process that looks for changes, once there are files. */
@@ -39,123 +31,109 @@ public final class TlsFiles {
         static final World.Worker WORKER = World.real().threads().worker("coracle-certificates");
     }
 
-    private final AdvancedTlsX509KeyManager keys = new AdvancedTlsX509KeyManager();
-    private final AdvancedTlsX509TrustManager trusted;
-    private final Reload reload;
+    private final CredentialFiles files;
+    private final Credentials credentials;
+    private final boolean anonymous;
 
-    private TlsFiles(Sources files) throws IOException {
-        try {
-            trusted = AdvancedTlsX509TrustManager.newBuilder()
-                    .setVerification(AdvancedTlsX509TrustManager.Verification.CERTIFICATE_AND_HOST_NAME_VERIFICATION)
-                    .build();
-            List<FileTime> times = files.times();
-            files.load(keys, trusted);
-            reload = new Reload(files, new WeakReference<>(keys), new WeakReference<>(trusted), times);
-            Watcher.WORKER.schedule(reload, PERIOD_NANOS);
-        } catch (GeneralSecurityException e) {
-            throw new IllegalArgumentException(files + ": " + e.getMessage(), e);
-        }
+    private TlsFiles(CredentialFiles files, boolean anonymous) throws IOException {
+        this.files = files;
+        this.anonymous = anonymous;
+        credentials = files.load(new RealClock());
+        watch(files, new WeakReference<>(credentials));
+    }
+
+    /** Reloads periodically for as long as the credentials are in use. */
+    private static void watch(CredentialFiles files, WeakReference<Credentials> reference) {
+        Runnable reload = () -> {
+            Credentials used = reference.get();
+            if (used != null) {
+                watch(files, reference);
+                files.reload(used);
+            }
+        };
+        Watcher.WORKER.schedule(reload, PERIOD_NANOS);
     }
 
     /**
-     * Reads the files.
+     * Reads files that need no password.
      *
-     * @param certificate the certificate of this member or client, followed by those between it and the authority
-     * @param key its private key: PKCS #8, not encrypted
+     * @param certificate the certificate of this member or client, and those between it and the authority, in any order
+     * @param key its private key; may be the same file
      * @param authorities the certificates of which one must have signed the other side's
      * @throws IOException if a file cannot be read
      * @throws IllegalArgumentException if a file holds something else, or the key belongs to another certificate
      */
     public static TlsFiles of(Path certificate, Path key, Path authorities) throws IOException {
-        return new TlsFiles(new Sources(certificate, key, authorities));
+        return builder(authorities).certificate(certificate, key).read();
+    }
+
+    /** Starts with the certificates of which one must have signed the other side's. */
+    public static Builder builder(Path authorities) {
+        return new Builder(Objects.requireNonNull(authorities, "authorities"));
     }
 
     /** Reads the files again if they have changed. Happens by itself, every now and then. */
     void refresh() {
-        reload.look();
+        files.reload(credentials);
     }
 
-    /** For the connections that others open. */
+    /**
+     * For the connections that others open.
+     *
+     * @throws IllegalStateException if no certificate was given
+     */
     public ServerCredentials server() {
-        return TlsServerCredentials.newBuilder()
-                .keyManager(keys)
-                .trustManager(new LoggingTrustManager(trusted))
-                .clientAuth(TlsServerCredentials.ClientAuth.REQUIRE)
-                .build();
+        if (anonymous) {
+            throw new IllegalStateException("tls: a member needs a certificate; call certificate(...) on the builder");
+        }
+        return credentials.server();
     }
 
     /** For the connections that this side opens. */
     public ChannelCredentials channel() {
-        return TlsChannelCredentials.newBuilder()
-                .keyManager(keys)
-                .trustManager(new LoggingTrustManager(trusted))
-                .build();
+        return credentials.channel(false);
     }
 
-    /** The three files. */
-    private record Sources(Path certificate, Path key, Path authorities) {
-        List<FileTime> times() throws IOException {
-            List<FileTime> times = new ArrayList<>();
-            for (Path file : List.of(certificate, key, authorities)) {
-                times.add(PemFile.lastModified(file));
-            }
-            return times;
+    /** Collects the files and their password. */
+    public static final class Builder {
+        private final Path authorities;
+        private @Nullable Path certificate;
+        private @Nullable Path key;
+        private @Nullable Path passwordFile;
+        private String password = "";
+
+        private Builder(Path authorities) {
+            this.authorities = authorities;
         }
 
-        void load(AdvancedTlsX509KeyManager keys, AdvancedTlsX509TrustManager trusted)
-                throws IOException, GeneralSecurityException {
-            PemFile identity = PemFile.read(certificate);
-            var chain = identity.certificates();
-            var privateKey = PemFile.read(key).privateKey(chain[0]);
-            var signers = PemFile.read(authorities).certificates();
-            keys.updateIdentityCredentials(chain, privateKey);
-            trusted.updateTrustCredentials(signers);
-        }
-    }
-
-    /** Reads the files again when they have changed, as long as somebody uses the certificates. */
-    private static final class Reload implements Runnable {
-        private final Sources files;
-        private final WeakReference<AdvancedTlsX509KeyManager> keys;
-        private final WeakReference<AdvancedTlsX509TrustManager> trusted;
-        private List<FileTime> times;
-
-        Reload(
-                Sources files,
-                WeakReference<AdvancedTlsX509KeyManager> keys,
-                WeakReference<AdvancedTlsX509TrustManager> trusted,
-                List<FileTime> times) {
-            this.files = files;
-            this.keys = keys;
-            this.trusted = trusted;
-            this.times = times;
+        /** This side's certificates and private key, which may be in the same file. By default a client presents none. */
+        public Builder certificate(Path certificateFile, Path keyFile) {
+            certificate = Objects.requireNonNull(certificateFile, "certificate");
+            key = Objects.requireNonNull(keyFile, "key").equals(certificateFile) ? null : keyFile;
+            return this;
         }
 
-        @Override
-        public void run() {
-            if (look()) {
-                Watcher.WORKER.schedule(this, PERIOD_NANOS);
-            }
+        /** The password of an encrypted key and of key stores. Empty by default. */
+        public Builder password(String value) {
+            password = Objects.requireNonNull(value, "password");
+            return this;
         }
 
-        /** Reads what has changed; returns whether somebody uses the certificates. */
-        boolean look() {
-            AdvancedTlsX509KeyManager usedKeys = keys.get();
-            AdvancedTlsX509TrustManager usedTrusted = trusted.get();
-            if (usedKeys == null || usedTrusted == null) {
-                return false;
-            }
-            try {
-                List<FileTime> now = files.times();
-                if (!now.equals(times)) {
-                    files.load(usedKeys, usedTrusted);
-                    times = now;
-                    LOG.info("{} and the files beside it were read again", files.certificate);
-                }
-            } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
-                LOG.warn("the certificates before stay in force: {}", e.getMessage());
-            }
-            return true;
+        /** A file whose first line is used instead of {@link #password(String)}. It is reloaded with the other files. */
+        public Builder passwordFile(Path value) {
+            passwordFile = Objects.requireNonNull(value, "passwordFile");
+            return this;
+        }
+
+        /**
+         * Reads the files.
+         *
+         * @throws IOException if a file cannot be read
+         * @throws IllegalArgumentException if a file holds something else, the password is wrong, or the key belongs to another certificate
+         */
+        public TlsFiles read() throws IOException {
+            return new TlsFiles(
+                    new CredentialFiles(certificate, key, authorities, passwordFile, password), certificate == null);
         }
     }
 }

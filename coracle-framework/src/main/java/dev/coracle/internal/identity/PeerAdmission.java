@@ -18,6 +18,7 @@ import dev.coracle.transport.grpc.Connection;
 import dev.coracle.transport.grpc.Handshake;
 import dev.coracle.transport.grpc.RefusalCode;
 import dev.coracle.transport.grpc.Verdict;
+import java.util.function.Function;
 
 /** Decides which nodes and clients may talk to this member. */
 public final class PeerAdmission implements Admission {
@@ -28,6 +29,7 @@ public final class PeerAdmission implements Admission {
     private final Contacts contacts;
     private final CopyCheck copies;
     private final Lifecycle lifecycle;
+    private final Function<Connection, CertificateRoles> roles;
 
     public PeerAdmission(
             long id,
@@ -44,6 +46,7 @@ public final class PeerAdmission implements Admission {
         this.contacts = contacts;
         this.copies = copies;
         this.lifecycle = lifecycle;
+        roles = CertificateRoles.reader(settings.serverCredentials);
     }
 
     @Override
@@ -90,7 +93,7 @@ public final class PeerAdmission implements Admission {
         if (!settings.certificateRoles) {
             return Verdict.ACCEPTED;
         }
-        Verdict verdict = CertificateRoles.of(connection).mayCall(kind);
+        Verdict verdict = roles.apply(connection).mayCall(kind);
         return verdict.isAccepted() && from != RawNode.NONE ? checkCertificate(from, "", connection) : verdict;
     }
 
@@ -99,9 +102,7 @@ public final class PeerAdmission implements Admission {
         if (!settings.certificateRoles) {
             return Verdict.ACCEPTED;
         }
-        return from == RawNode.NONE
-                ? CertificateRoles.of(connection).mayAdminister()
-                : checkCertificate(from, "", connection);
+        return from == RawNode.NONE ? roles.apply(connection).mayAdminister() : checkCertificate(from, "", connection);
     }
 
     /**
@@ -114,7 +115,7 @@ public final class PeerAdmission implements Admission {
             return Verdict.ACCEPTED;
         }
         MemberTable.Details known = replica.membership().table().member(other);
-        return CertificateRoles.of(connection)
+        return roles.apply(connection)
                 .maySpeakAs(other, known == null || known.address().isEmpty() ? address : known.address());
     }
 

@@ -57,6 +57,8 @@ import dev.coracle.internal.state.Replica;
 import dev.coracle.internal.status.ActivityCounters;
 import dev.coracle.internal.status.LocalStatus;
 import dev.coracle.internal.status.ReportCollector;
+import dev.coracle.internal.tls.CertificateRoles;
+import dev.coracle.internal.tls.MemberCertificate;
 import dev.coracle.internal.version.MemberVersions;
 import dev.coracle.internal.version.VersionCall;
 import dev.coracle.internal.version.VersionFloor;
@@ -99,6 +101,7 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
     private final MembershipRecorder recorder;
     private final MembershipProtocol protocol;
     private final FounderCheck founderCheck;
+    private final MemberCertificate certificate;
 
     private final PendingRequests requests;
     private final CommandSender<C, R> commands;
@@ -120,12 +123,17 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
         boolean started = false;
         try {
             long deadlineNanos = world.clock().nanoTime() + settings.startTimeoutNanos();
+            if (settings.certificateRoles && settings.channelCredentials != null) {
+                settings.channelCredentials = CertificateRoles.checkingSigners(settings.channelCredentials);
+            }
+            MemberCertificate certificate = new MemberCertificate(
+                    settings.serverCredentials, settings.channelCredentials, settings.certificateRoles, world.clock());
             ClusterFile file = new DirectorySetup(
                             settings, world, resources.worker, resources.directory, resources.lifecycle.stopped())
                     .prepare(deadlineNanos);
             RandomSource backoff = new SplittableRandom(world.random().nextLong())::nextInt;
             long startNonce = world.random().nextLong();
-            Engine<C, R, S> engine = new Engine<>(settings, world, resources, file);
+            Engine<C, R, S> engine = new Engine<>(settings, world, resources, file, certificate);
             engine.run(backoff, startNonce, deadlineNanos);
             started = true;
             return engine;
@@ -136,11 +144,17 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
         }
     }
 
-    private Engine(Settings<C, R, S> settings, World world, MemberResources resources, ClusterFile file)
+    private Engine(
+            Settings<C, R, S> settings,
+            World world,
+            MemberResources resources,
+            ClusterFile file,
+            MemberCertificate certificate)
             throws StorageException {
         this.settings = settings;
         this.world = world;
         this.resources = resources;
+        this.certificate = certificate;
         directory = resources.directory;
         lifecycle = resources.lifecycle;
         worker = resources.worker;
@@ -185,7 +199,7 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
                 view,
                 directory,
                 counters,
-                List.of(founderCheck::warnings, protocol::warnings),
+                List.of(founderCheck::warnings, protocol::warnings, certificate::warnings),
                 timing,
                 settings.version());
         reports = new ReportCollector(status, network, worker, timer, timing);
@@ -319,6 +333,7 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
         }
         ClusterFile file = directory.change(known -> known.withAddress(advertisedAddress(known, bound)));
         bound.advertise(file.address());
+        certificate.watch(file.id(), file.address(), worker);
         bound.tellStarts(directory.recordStart(startNonce));
 
         replica.begin(
@@ -441,6 +456,10 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
 
     public LocalStatus status() {
         return status;
+    }
+
+    public MemberCertificate certificate() {
+        return certificate;
     }
 
     public ReportCollector reports() {

@@ -6,13 +6,20 @@ import dev.coracle.node.transport.HostPort;
 import dev.coracle.transport.grpc.Connection;
 import dev.coracle.transport.grpc.RefusalCode;
 import dev.coracle.transport.grpc.Verdict;
+import io.grpc.ChannelCredentials;
+import io.grpc.ServerCredentials;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -22,9 +29,16 @@ import org.jspecify.annotations.Nullable;
  * {@code coracle:client}, {@code coracle:administrator} or {@code coracle:member}. A member certificate must also name
  * the member's host, or its id as in {@code coracle:member/3}.
  *
- * @param names all alternative names that are strings
+ * @param names the URIs of roles, the DNS names and the IP addresses
+ * @param objection why the certificate grants nothing; normally empty
  */
-public record CertificateRoles(List<String> names) {
+public record CertificateRoles(List<String> names, String objection) {
+    // The types of alternative names.
+    private static final int DNS_NAME = 2;
+    private static final int URI_NAME = 6;
+    private static final int IP_NAME = 7;
+
+    private static final String SCHEME = "coracle:";
     private static final String CLIENT = "coracle:client";
     private static final String ADMINISTRATOR = "coracle:administrator";
     private static final String MEMBER = "coracle:member";
@@ -51,23 +65,81 @@ public record CertificateRoles(List<String> names) {
             CallKind.CHANGE_ROLES,
             CallKind.LEAVE_JOINT);
 
-    /** Reads the names from the peer's certificate; empty if it presented none. */
-    public static CertificateRoles of(Connection connection) {
-        SSLSession session = connection.session();
+    CertificateRoles(List<String> names) {
+        this(names, "");
+    }
+
+    /** Returns the reader of callers' permissions for a port with these credentials. */
+    public static Function<Connection, CertificateRoles> reader(@Nullable ServerCredentials credentials) {
+        CredentialsView view = CredentialsView.of(credentials);
+        return connection -> {
+            SSLSession session = connection.session();
+            try {
+                if (session != null) {
+                    return of(
+                            Stream.of(session.getPeerCertificates())
+                                    .map(X509Certificate.class::cast)
+                                    .toList(),
+                            view::authorities);
+                }
+            } catch (SSLPeerUnverifiedException e) {
+                // A peer without a certificate has no role.
+            }
+            return new CertificateRoles(List.of());
+        };
+    }
+
+    /** Makes outgoing connections refuse forbidden signers too. An application's own credentials are returned unchanged. */
+    public static ChannelCredentials checkingSigners(ChannelCredentials credentials) {
+        Credentials source = CredentialsView.of(credentials).reloadable();
+        return source == null ? credentials : source.channel(true);
+    }
+
+    static CertificateRoles of(List<X509Certificate> chain, Supplier<List<X509Certificate>> authorities) {
+        return forbiddenSigner(chain, authorities)
+                .map(objection -> new CertificateRoles(List.of(), objection))
+                .orElseGet(() -> of(chain.get(0)));
+    }
+
+    static CertificateRoles of(X509Certificate certificate) {
         List<String> names = new ArrayList<>();
         try {
-            if (session != null && session.getPeerCertificates()[0] instanceof X509Certificate certificate) {
-                Collection<List<?>> alternatives = certificate.getSubjectAlternativeNames();
-                for (List<?> alternative : alternatives == null ? List.<List<?>>of() : alternatives) {
-                    if (alternative.get(1) instanceof String name) {
-                        names.add(name.toLowerCase(Locale.ROOT));
-                    }
+            Collection<List<?>> alternatives = certificate.getSubjectAlternativeNames();
+            for (List<?> alternative : alternatives == null ? List.<List<?>>of() : alternatives) {
+                int type = (Integer) alternative.get(0);
+                String name = Chains.printable(alternative.get(1).toString()).toLowerCase(Locale.ROOT);
+                if (type == IP_NAME
+                        || (type == URI_NAME && name.startsWith(SCHEME))
+                        || (type == DNS_NAME && !name.startsWith(SCHEME))) {
+                    names.add(name);
                 }
             }
-        } catch (SSLPeerUnverifiedException | CertificateParsingException e) {
-            // A peer without a readable certificate has no role.
+        } catch (CertificateParsingException e) {
+            // Unreadable names grant no role.
         }
         return new CertificateRoles(List.copyOf(names));
+    }
+
+    /**
+     * Describes a signer that has a role or a host and is not trusted directly. It belongs to a member or a client, who could
+     * otherwise grant itself any role. The chain's order is ignored, because the JDK accepts any order.
+     */
+    static Optional<String> forbiddenSigner(List<X509Certificate> chain, Supplier<List<X509Certificate>> authorities) {
+        Predicate<X509Certificate> untrusted = link -> authorities.get().stream()
+                .noneMatch(authority -> authority.getPublicKey().equals(link.getPublicKey()));
+        return chain.stream()
+                .skip(1)
+                .filter(signer -> !of(signer).names.isEmpty() && untrusted.test(signer))
+                .filter(signer -> chain.stream()
+                        .anyMatch(link -> Chains.isIssuer(signer, link)
+                                && !authorities.get().contains(link)))
+                .findFirst()
+                .map(signer -> Chains.describe(signer) + " has the names " + of(signer).names
+                        + " and must not sign others: have an authority sign " + Chains.describe(chain.get(0)));
+    }
+
+    List<String> hosts() {
+        return names.stream().filter(name -> !name.startsWith(SCHEME)).toList();
     }
 
     /** Authorizes a call. */
@@ -101,8 +173,8 @@ public record CertificateRoles(List<String> names) {
         boolean matches = names.contains(MEMBER + '/' + Long.toUnsignedString(id))
                 || address == null
                 || address.isEmpty()
-                || names.stream()
-                        .anyMatch(name -> matchesHost(
+                || hosts().stream()
+                        .anyMatch(name -> HostNames.matches(
                                 name, HostPort.parse(address, "address").host()));
         return matches
                 ? Verdict.ACCEPTED
@@ -113,14 +185,10 @@ public record CertificateRoles(List<String> names) {
         return names.stream().anyMatch(name -> name.equals(MEMBER) || name.startsWith(MEMBER + '/'));
     }
 
-    /** Whether a name matches a host, exactly or with a wildcard as its first label (RFC 6125 §6.4.3). */
-    private static boolean matchesHost(String name, String host) {
-        String normalized = host.toLowerCase(Locale.ROOT);
-        int dot = normalized.indexOf('.');
-        return name.equals(normalized) || (dot > 0 && name.equals('*' + normalized.substring(dot)));
-    }
-
     private Verdict refused(String reason) {
+        if (!objection.isEmpty()) {
+            return Verdict.refused(RefusalCode.IDENTITY, objection);
+        }
         return Verdict.refused(
                 RefusalCode.IDENTITY,
                 reason + ": its alternative names are " + names + "; " + CLIENT + ", " + ADMINISTRATOR + " or " + MEMBER

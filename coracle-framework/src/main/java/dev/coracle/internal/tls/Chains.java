@@ -1,0 +1,125 @@
+package dev.coracle.internal.tls;
+
+import java.security.GeneralSecurityException;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import javax.net.ssl.X509ExtendedKeyManager;
+
+/** Orders and describes certificates. Whether a chain is trusted is decided by the JDK, not here. */
+final class Chains {
+    private static final Pattern CONTROL = Pattern.compile("\\p{Cc}");
+
+    private Chains() {}
+
+    /** The chain that a manager presents as a server or as a client; empty if it does not tell outside a handshake. */
+    static List<X509Certificate> presentedBy(X509ExtendedKeyManager keys, boolean server) {
+        try {
+            for (String type : List.of("EC", "EdDSA", "RSA", "RSASSA-PSS")) {
+                String alias = server
+                        ? keys.chooseEngineServerAlias(type, null, null)
+                        : keys.chooseEngineClientAlias(new String[] {type}, null, null);
+                if (alias != null) {
+                    return List.of(keys.getCertificateChain(alias));
+                }
+            }
+        } catch (RuntimeException e) {
+            // An application's manager may need an engine.
+        }
+        return List.of();
+    }
+
+    /** The path of a chain's first certificate; empty for an empty chain. */
+    static List<X509Certificate> path(List<X509Certificate> chain, List<X509Certificate> authorities) {
+        return chain.isEmpty() ? chain : path(chain.get(0), chain, authorities);
+    }
+
+    /** A certificate followed by its signers, up to the first authority or as far as they are known. */
+    static List<X509Certificate> path(
+            X509Certificate leaf, List<X509Certificate> others, List<X509Certificate> authorities) {
+        List<X509Certificate> path = new ArrayList<>();
+        X509Certificate next = leaf;
+        while (next != null && !path.contains(next)) {
+            X509Certificate signed = next;
+            path.add(signed);
+            next = authorities.contains(signed)
+                    ? null
+                    : signer(signed, authorities)
+                            .or(() -> signer(signed, others))
+                            .orElse(null);
+        }
+        return path;
+    }
+
+    private static Optional<X509Certificate> signer(X509Certificate signed, List<X509Certificate> candidates) {
+        return candidates.stream()
+                .filter(candidate -> hasSigned(candidate, signed))
+                .max(Comparator.comparing(Chains::end));
+    }
+
+    private static boolean hasSigned(X509Certificate signer, X509Certificate signed) {
+        if (!isIssuer(signer, signed)) {
+            return false;
+        }
+        try {
+            signed.verify(signer.getPublicKey());
+            return true;
+        } catch (GeneralSecurityException | RuntimeException e) {
+            return false;
+        }
+    }
+
+    /** Whether a certificate names another as its issuer. The signature is not checked. */
+    static boolean isIssuer(X509Certificate signer, X509Certificate signed) {
+        return !signer.equals(signed) && signer.getSubjectX500Principal().equals(signed.getIssuerX500Principal());
+    }
+
+    /** Says so if a path does not end at an authority. */
+    static Optional<String> missingAuthority(List<X509Certificate> path, List<X509Certificate> authorities) {
+        X509Certificate last = path.get(path.size() - 1);
+        return authorities.contains(last)
+                ? Optional.empty()
+                : Optional.of(describe(last) + " is signed by "
+                        + printable(last.getIssuerX500Principal().getName())
+                        + ", whose key is not among the trusted authorities");
+    }
+
+    /** Describes the first certificate that is not valid at the given time. */
+    static Optional<String> invalidDates(List<X509Certificate> certificates, Instant now) {
+        for (X509Certificate certificate : certificates) {
+            if (now.isAfter(end(certificate))) {
+                return Optional.of(describe(certificate) + " expired at " + end(certificate));
+            }
+            if (now.isBefore(start(certificate))) {
+                return Optional.of(describe(certificate) + " is not valid before " + start(certificate));
+            }
+        }
+        return Optional.empty();
+    }
+
+    static Instant start(X509Certificate certificate) {
+        return certificate.getNotBefore().toInstant();
+    }
+
+    static Instant end(X509Certificate certificate) {
+        return certificate.getNotAfter().toInstant();
+    }
+
+    static String describe(X509Certificate certificate) {
+        String subject = certificate.getSubjectX500Principal().getName();
+        return "the certificate of "
+                + printable(
+                        subject.isEmpty()
+                                ? CertificateRoles.of(certificate).names().toString()
+                                : subject);
+    }
+
+    /** Keeps text from a certificate on one line of the log. */
+    static String printable(String text) {
+        return CONTROL.matcher(text).replaceAll("?");
+    }
+}

@@ -1,0 +1,154 @@
+package dev.coracle.internal.tls;
+
+import dev.coracle.node.Clock;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.X509Certificate;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Stream;
+import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509ExtendedKeyManager;
+import javax.net.ssl.X509ExtendedTrustManager;
+import org.jspecify.annotations.Nullable;
+
+/** Reads {@link Credentials} from files, and again when the files change. */
+public final class CredentialFiles {
+
+    private static final int MAX_FILE_BYTES = 16 << 20;
+
+    private interface Step {
+        void run() throws IOException;
+    }
+
+    private final @Nullable Path certificate;
+    private final @Nullable Path key;
+    private final Path authorities;
+    private final @Nullable Path passwordFile;
+    private final String password;
+
+    /** The state of the files when they were last read without an error. */
+    private List<String> stamps = List.of();
+
+    /**
+     * @param certificate null for a client that presents none
+     * @param key null if it is in the certificate's file
+     * @param password used if there is no password file; empty for none
+     */
+    public CredentialFiles(
+            @Nullable Path certificate,
+            @Nullable Path key,
+            Path authorities,
+            @Nullable Path passwordFile,
+            String password) {
+        this.certificate = certificate;
+        this.key = key;
+        this.authorities = authorities;
+        this.passwordFile = passwordFile;
+        this.password = password;
+    }
+
+    public synchronized Credentials load(Clock clock) throws IOException {
+        stamps = stamps();
+        // Read only once, because it may be a pipe.
+        String secret = password();
+        return new Credentials(keys(secret), trust(secret), clock);
+    }
+
+    /** Updates the credentials if a file has changed. A broken key does not delay the withdrawal of an authority. */
+    public synchronized void reload(Credentials credentials) {
+        List<String> current = stamps();
+        if (current.equals(stamps)) {
+            return;
+        }
+        Set<String> errors = new LinkedHashSet<>();
+        for (Step step :
+                List.<Step>of(() -> credentials.offer(trust(password())), () -> credentials.offer(keys(password())))) {
+            try {
+                step.run();
+            } catch (IOException | IllegalArgumentException e) {
+                errors.add(String.valueOf(e.getMessage()));
+            }
+        }
+        stamps = errors.isEmpty() ? current : List.of();
+        credentials.reloaded(List.copyOf(errors));
+    }
+
+    private List<String> stamps() {
+        return Stream.of(certificate, key, authorities, passwordFile)
+                .filter(Objects::nonNull)
+                .map(CredentialFiles::stamp)
+                .toList();
+    }
+
+    private static String stamp(Path path) {
+        try {
+            BasicFileAttributes file = Files.readAttributes(path, BasicFileAttributes.class);
+            return file.isRegularFile() ? file.lastModifiedTime() + " " + file.size() + " " + file.fileKey() : "";
+        } catch (IOException e) {
+            return e.toString();
+        }
+    }
+
+    private String password() throws IOException {
+        if (passwordFile == null) {
+            return password;
+        }
+        byte[] bytes = read(passwordFile);
+        boolean utf16 = bytes.length > 0 && (bytes[0] == (byte) 0xff || bytes[0] == (byte) 0xfe);
+        String text = new String(bytes, utf16 ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8);
+        return text.replace("\ufeff", "").lines().findFirst().orElse("");
+    }
+
+    private X509ExtendedKeyManager keys(String secret) throws IOException {
+        if (certificate == null) {
+            return KeyPairs.none();
+        }
+        KeyFile file = new KeyFile(certificate, read(certificate), secret);
+        return KeyPairs.manager(key == null ? file : new KeyFile(key, read(key), secret), file.certificates());
+    }
+
+    private X509ExtendedTrustManager trust(String secret) throws IOException {
+        KeyFile file = new KeyFile(authorities, read(authorities), secret);
+        try {
+            KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
+            store.load(null, null);
+            for (X509Certificate authority : file.authorities()) {
+                store.setCertificateEntry(Integer.toString(store.size()), authority);
+            }
+            TrustManagerFactory factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+            factory.init(store);
+            return (X509ExtendedTrustManager) factory.getTrustManagers()[0];
+        } catch (GeneralSecurityException e) {
+            throw file.invalid("holds authorities that cannot be used: " + e.getMessage());
+        }
+    }
+
+    private static byte[] read(Path path) throws IOException {
+        try (InputStream in = Files.newInputStream(path)) {
+            byte[] bytes = in.readNBytes(MAX_FILE_BYTES + 1);
+            if (bytes.length > MAX_FILE_BYTES) {
+                throw new IllegalArgumentException(
+                        path + " has more than " + MAX_FILE_BYTES + " bytes, too many for keys or certificates");
+            }
+            return bytes;
+        } catch (NoSuchFileException e) {
+            throw new IOException("there is no file " + path, e);
+        } catch (IOException e) {
+            throw new IOException(
+                    path + " cannot be read: "
+                            + (e instanceof AccessDeniedException ? "permission denied" : e.getMessage()),
+                    e);
+        }
+    }
+}

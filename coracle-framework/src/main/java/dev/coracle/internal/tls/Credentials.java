@@ -1,0 +1,138 @@
+package dev.coracle.internal.tls;
+
+import dev.coracle.internal.base.Logging;
+import dev.coracle.node.Clock;
+import io.grpc.ChannelCredentials;
+import io.grpc.ServerCredentials;
+import io.grpc.TlsChannelCredentials;
+import io.grpc.TlsServerCredentials;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import javax.net.ssl.X509ExtendedKeyManager;
+import javax.net.ssl.X509ExtendedTrustManager;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A key with its certificate, and the trusted authorities. Both can be replaced while they are in use. Thread-safe. */
+public final class Credentials {
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+
+    private final Clock clock;
+    private X509ExtendedKeyManager keys;
+
+    /** The newest keys. They are held back while their certificate is invalid and the one in use is valid. */
+    private X509ExtendedKeyManager offeredKeys;
+
+    private volatile X509ExtendedTrustManager trust;
+    private final AtomicLong withdrawals = new AtomicLong();
+    private boolean trustRefused;
+    private List<String> readErrors = List.of();
+    private List<String> logged = List.of();
+
+    public Credentials(X509ExtendedKeyManager keys, X509ExtendedTrustManager trust, Clock clock) {
+        this.keys = keys;
+        this.trust = trust;
+        this.clock = clock;
+        offeredKeys = keys;
+    }
+
+    public ServerCredentials server() {
+        return TlsServerCredentials.newBuilder()
+                .keyManager(new CurrentKeyManager(this::keys))
+                .trustManager(new CurrentTrustManager(this, false))
+                .clientAuth(TlsServerCredentials.ClientAuth.REQUIRE)
+                .build();
+    }
+
+    /** Credentials for outgoing connections. With {@code roles}, they refuse servers that a member or client has signed. */
+    public ChannelCredentials channel(boolean roles) {
+        return TlsChannelCredentials.newBuilder()
+                .keyManager(new CurrentKeyManager(this::keys))
+                .trustManager(new CurrentTrustManager(this, roles))
+                .build();
+    }
+
+    /** Replaces the keys as soon as their certificate is valid, or the present one is not. */
+    public synchronized void offer(X509ExtendedKeyManager newKeys) {
+        offeredKeys = newKeys;
+        keys();
+    }
+
+    /** Replaces the authorities, unless that would leave only expired ones instead of a valid one. */
+    public synchronized void offer(X509ExtendedTrustManager newTrust) {
+        List<X509Certificate> before = authorities();
+        List<X509Certificate> after = List.of(newTrust.getAcceptedIssuers());
+        trustRefused = allExpired(after) && !allExpired(before);
+        if (!trustRefused) {
+            trust = newTrust;
+            if (!after.containsAll(before)) {
+                withdrawals.incrementAndGet();
+            }
+        }
+    }
+
+    private boolean allExpired(List<X509Certificate> certificates) {
+        return certificates.stream().map(Chains::end).allMatch(now()::isAfter);
+    }
+
+    synchronized X509ExtendedKeyManager keys() {
+        if (!keys.equals(offeredKeys)
+                && (invalidDates(offeredKeys).isEmpty() || invalidDates(keys).isPresent())) {
+            keys = offeredKeys;
+        }
+        return keys;
+    }
+
+    private Optional<String> invalidDates(X509ExtendedKeyManager manager) {
+        List<X509Certificate> path = Chains.path(Chains.presentedBy(manager, true), authorities());
+        // The JDK ignores an authority's dates.
+        boolean signed = path.size() > 1 && authorities().contains(path.get(path.size() - 1));
+        return Chains.invalidDates(signed ? path.subList(0, path.size() - 1) : path, now());
+    }
+
+    X509ExtendedTrustManager trust() {
+        return trust;
+    }
+
+    List<X509Certificate> authorities() {
+        return List.of(trust.getAcceptedIssuers());
+    }
+
+    long withdrawals() {
+        return withdrawals.get();
+    }
+
+    Instant now() {
+        return Instant.ofEpochMilli(clock.timeMillis());
+    }
+
+    /** Ends a reload and logs its outcome. The errors say why something could not be offered. */
+    public synchronized void reloaded(List<String> errors) {
+        readErrors = errors;
+        List<String> warnings = warnings();
+        if (warnings.isEmpty()) {
+            LOG.info("the certificates were reloaded");
+        } else if (!warnings.equals(logged)) {
+            warnings.forEach(LOG::warn);
+        }
+        logged = warnings;
+    }
+
+    /** Why the newest certificates are not in use; empty if they are. */
+    synchronized List<String> warnings() {
+        List<String> reasons = new ArrayList<>(readErrors);
+        if (!keys().equals(offeredKeys)) {
+            invalidDates(offeredKeys).ifPresent(reasons::add);
+        }
+        if (trustRefused) {
+            reasons.add("all new authorities have expired");
+        }
+        return reasons.stream()
+                .map(reason -> "a reload failed, so the previous certificates stay in use: " + reason)
+                .toList();
+    }
+}

@@ -1,0 +1,98 @@
+package dev.coracle.internal.tls;
+
+import io.grpc.ChannelCredentials;
+import io.grpc.ServerCredentials;
+import io.grpc.TlsChannelCredentials;
+import io.grpc.TlsServerCredentials;
+import java.nio.file.Path;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import java.util.function.Supplier;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.TrustManager;
+import javax.net.ssl.X509ExtendedKeyManager;
+import javax.net.ssl.X509TrustManager;
+import org.jspecify.annotations.Nullable;
+
+/** The certificates in gRPC's credentials for one direction. A list is empty if the credentials do not reveal it. */
+final class CredentialsView {
+    private static final CredentialsView NONE = new CredentialsView(false, null, null, null, null);
+
+    private final Supplier<List<X509Certificate>> chain;
+    private final Supplier<List<X509Certificate>> authorities;
+    private final @Nullable Credentials reloadable;
+
+    private CredentialsView(
+            boolean server,
+            @Nullable List<KeyManager> keys,
+            byte @Nullable [] chainPem,
+            @Nullable List<TrustManager> trust,
+            byte @Nullable [] authoritiesPem) {
+        chain = first(keys) instanceof X509ExtendedKeyManager manager
+                ? () -> Chains.presentedBy(manager, server)
+                : fixed(chainPem);
+        authorities =
+                first(trust) instanceof X509TrustManager manager ? () -> acceptedBy(manager) : fixed(authoritiesPem);
+        reloadable = first(trust) instanceof CurrentTrustManager manager ? manager.credentials : null;
+    }
+
+    static CredentialsView of(@Nullable ServerCredentials credentials) {
+        return credentials instanceof TlsServerCredentials tls
+                ? new CredentialsView(
+                        true,
+                        tls.getKeyManagers(),
+                        tls.getCertificateChain(),
+                        tls.getTrustManagers(),
+                        tls.getRootCertificates())
+                : NONE;
+    }
+
+    static CredentialsView of(@Nullable ChannelCredentials credentials) {
+        return credentials instanceof TlsChannelCredentials tls
+                ? new CredentialsView(
+                        false,
+                        tls.getKeyManagers(),
+                        tls.getCertificateChain(),
+                        tls.getTrustManagers(),
+                        tls.getRootCertificates())
+                : NONE;
+    }
+
+    private static @Nullable Object first(@Nullable List<?> managers) {
+        return managers == null || managers.isEmpty() ? null : managers.get(0);
+    }
+
+    private static List<X509Certificate> acceptedBy(X509TrustManager manager) {
+        try {
+            return List.of(manager.getAcceptedIssuers());
+        } catch (RuntimeException e) {
+            // Applications' own managers often return null here.
+            return List.of();
+        }
+    }
+
+    private static Supplier<List<X509Certificate>> fixed(byte @Nullable [] pem) {
+        try {
+            List<X509Certificate> certificates =
+                    pem == null ? List.of() : new KeyFile(Path.of("tls"), pem, "").certificates();
+            return () -> certificates;
+        } catch (IllegalArgumentException e) {
+            // gRPC rejects the same bytes and reports the reason.
+            return List::of;
+        }
+    }
+
+    List<X509Certificate> chain() {
+        return chain.get();
+    }
+
+    List<X509Certificate> authorities() {
+        return authorities.get();
+    }
+
+    /** The source of credentials that Coracle has built; null for an application's own. */
+    @Nullable
+    Credentials reloadable() {
+        return reloadable;
+    }
+}
