@@ -82,6 +82,7 @@
                 <additionalClasspathDependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-micrometer-metrics</artifactId><version>${spring-boot-4.version}</version></additionalClasspathDependency>
                 <additionalClasspathDependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-health</artifactId><version>${spring-boot-4.version}</version></additionalClasspathDependency>
                 <additionalClasspathDependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-test</artifactId><version>${spring-boot-4.version}</version></additionalClasspathDependency>
+                <additionalClasspathDependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-webmvc</artifactId><version>${spring-boot-4.version}</version></additionalClasspathDependency>
                 <additionalClasspathDependency><groupId>org.springframework</groupId><artifactId>spring-webmvc</artifactId><version>${spring-7.version}</version></additionalClasspathDependency>
                 <additionalClasspathDependency><groupId>org.springframework</groupId><artifactId>spring-test</artifactId><version>${spring-7.version}</version></additionalClasspathDependency>
               </additionalClasspathDependencies>

@@ -3,6 +3,7 @@ package dev.coracle.spring;
 import dev.coracle.Codec;
 import dev.coracle.StateMachine;
 import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.ResolvableType;
 import org.springframework.util.ClassUtils;
 
@@ -12,11 +13,41 @@ import org.springframework.util.ClassUtils;
  */
 final class Codecs {
     private final ListableBeanFactory beans;
-    private final Class<?> machine;
+    private final ResolvableType types;
+    private final String owner;
+    private final String advice;
 
-    Codecs(ListableBeanFactory beans, StateMachine<?, ?> machine) {
+    /**
+     * Codecs for the two arguments of a generic type.
+     *
+     * @param owner what has that type, for errors
+     * @param advice what to do if an argument is unknown
+     */
+    Codecs(ListableBeanFactory beans, ResolvableType types, String owner, String advice) {
         this.beans = beans;
-        this.machine = ClassUtils.getUserClass(machine);
+        this.types = types;
+        this.owner = owner;
+        this.advice = advice;
+    }
+
+    Codecs(ConfigurableListableBeanFactory beans, StateMachine<?, ?> machine) {
+        this(
+                beans,
+                typeOf(beans, machine),
+                ClassUtils.getUserClass(machine).getName(),
+                "name it in the return type of the @Bean method, or in a subclass");
+    }
+
+    /** A generic class such as {@code ValueStateMachine} gets its type arguments from the bean's definition. */
+    private static ResolvableType typeOf(ConfigurableListableBeanFactory beans, StateMachine<?, ?> machine) {
+        ResolvableType ofClass = ResolvableType.forClass(StateMachine.class, ClassUtils.getUserClass(machine));
+        boolean isOpen = ofClass.resolveGeneric(0) == null || ofClass.resolveGeneric(1) == null;
+        for (String name : beans.getBeanNamesForType(StateMachine.class)) {
+            if (isOpen && machine.equals(beans.getSingleton(name)) && beans.containsBeanDefinition(name)) {
+                return beans.getMergedBeanDefinition(name).getResolvableType().as(StateMachine.class);
+            }
+        }
+        return ofClass;
     }
 
     Codec<Object> commands() {
@@ -27,6 +58,11 @@ final class Codecs {
         return find(1, "results", true);
     }
 
+    /** For clients, which learn from the members whether results are wrapped. */
+    Codec<Object> plainResults() {
+        return find(1, "results", false);
+    }
+
     /**
      * The codec of a type.
      *
@@ -35,12 +71,10 @@ final class Codecs {
      */
     @SuppressWarnings("unchecked") // The bean factory has compared the types.
     private Codec<Object> find(int parameter, String role, boolean nullable) {
-        ResolvableType type =
-                ResolvableType.forClass(StateMachine.class, machine).getGeneric(parameter);
+        ResolvableType type = types.getGeneric(parameter);
         Class<?> values = type.resolve();
         if (values == null) {
-            throw new IllegalArgumentException(machine.getName() + " leaves the type of its " + role
-                    + " open: make a subclass that names it, and let that be the bean");
+            throw new IllegalArgumentException(owner + " leaves the type of its " + role + " open: " + advice);
         }
         Codec<?> bean = beans.<Codec<?>>getBeanProvider(ResolvableType.forClassWithGenerics(Codec.class, type))
                 .getIfAvailable();
@@ -71,7 +105,7 @@ final class Codecs {
             return Codec.records(values);
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException("the " + role + " of the state machine need a bean of type Codec<" + type
-                    + ">, because the framework has no" + " codec for them: " + e.getMessage());
+                    + ">, because the framework has no codec for them: " + e.getMessage());
         }
     }
 }

@@ -3,8 +3,11 @@ package dev.coracle.spring;
 import dev.coracle.Raft;
 import dev.coracle.metrics.MemberObserver;
 import dev.coracle.metrics.RaftMetrics;
+import dev.coracle.metrics.StatusPage;
 import dev.coracle.node.StorageObserver;
 import io.micrometer.core.instrument.binder.MeterBinder;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
 import org.springframework.boot.actuate.autoconfigure.health.ConditionalOnEnabledHealthIndicator;
 import org.springframework.boot.actuate.health.Health;
 import org.springframework.boot.actuate.health.HealthIndicator;
@@ -12,13 +15,51 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
+import org.springframework.boot.availability.ApplicationAvailability;
+import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.core.env.Environment;
+import org.springframework.http.ResponseEntity;
 
-/** Reports the health of the member, and measures it, where the application has the libraries for that. */
+/** Adds health, probes, metrics and the status page, where the application has the libraries for that. */
 @AutoConfiguration(after = RaftAutoConfiguration.class)
 @ConditionalOnSingleCandidate(Raft.class)
 class RaftActuatorAutoConfiguration {
+    @Bean
+    static ReadinessGroup coracleReadinessGroup() {
+        return new ReadinessGroup();
+    }
+
+    @Bean
+    LivenessReporter coracleLiveness(
+            Raft<?, ?, ?> raft,
+            ApplicationEventPublisher events,
+            ObjectProvider<ApplicationAvailability> availability) {
+        // Listeners are called in the order of their creation, and the reporter must correct this one's state.
+        var unused = availability.getIfUnique();
+        return new LivenessReporter(raft, events);
+    }
+
+    /** The status page, once the application exposes it. */
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnWebApplication
+    @ConditionalOnClass(
+            value = {ConditionalOnAvailableEndpoint.class, ResponseEntity.class},
+            name = "org.springframework.boot.actuate.endpoint.web.annotation.RestControllerEndpoint")
+    static class Page {
+        @Bean
+        @ConditionalOnAvailableEndpoint
+        StatusEndpoint coracleEndpoint(
+                Raft<?, ?, ?> raft, ObjectProvider<MemberObserver> observer, Environment environment) {
+            StatusPage page = new StatusPage(raft, observer.getIfUnique(MemberObserver::new));
+            // Exposing "*" must not be enough to let visitors remove members.
+            String access = environment.getProperty("management.endpoint.coracle.access", "read-only");
+            return new StatusEndpoint(access.equalsIgnoreCase("unrestricted") ? page : page.readOnly());
+        }
+    }
+
     /** Health for Spring Boot 3. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(HealthIndicator.class)

@@ -7,8 +7,8 @@ import dev.coracle.StartException;
 import dev.coracle.StateMachine;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.StorageObserver;
-import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
@@ -30,6 +30,11 @@ import org.springframework.context.annotation.Lazy;
 @ConditionalOnProperty(prefix = RaftProperties.PREFIX, name = "enabled", matchIfMissing = true)
 @EnableConfigurationProperties(RaftProperties.class)
 public class RaftAutoConfiguration {
+    @Bean
+    ListenerBeans coracleListeners(ObjectProvider<RaftListener> listeners) {
+        return new ListenerBeans(listeners);
+    }
+
     // Members must run although nobody has used them yet.
     @Bean
     @Lazy(false)
@@ -38,10 +43,10 @@ public class RaftAutoConfiguration {
     Raft<?, ?, ?> raft(
             StateMachine<?, ?> machine,
             RaftProperties properties,
-            ListableBeanFactory beans,
+            ConfigurableListableBeanFactory beans,
             ObjectProvider<SslBundles> bundles,
             ObjectProvider<StorageObserver> observer,
-            ObjectProvider<RaftListener> listeners,
+            ListenerBeans listeners,
             ObjectProvider<RaftCustomizer<?, ?, ?>> customizers) {
         try {
             Codecs codecs = new Codecs(beans, machine);
@@ -52,7 +57,7 @@ public class RaftAutoConfiguration {
                 Tls.apply(properties.ssl().bundle(), bundles.getObject(), builder);
             }
             observer.ifUnique(builder::storageObserver);
-            listeners.orderedStream().forEach(builder::listener);
+            listeners.forMember().forEach(builder::listener);
             customizers
                     .orderedStream()
                     .forEach(customizer -> ((RaftCustomizer<Object, Object, StateMachine<Object, Object>>) customizer)

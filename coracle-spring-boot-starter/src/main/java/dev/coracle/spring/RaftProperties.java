@@ -2,15 +2,14 @@ package dev.coracle.spring;
 
 import dev.coracle.Member;
 import dev.coracle.RaftBuilder;
+import dev.coracle.RaftClient;
 import dev.coracle.codec.Dialect;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
@@ -23,10 +22,12 @@ import org.springframework.util.unit.DataSize;
  * @param raftAddress Address to listen on for the other members, host:port.
  * @param advertiseAddress Address that the other members use, if it is not the one to listen on.
  * @param dataDirectory Where the member keeps its log, its snapshots and its identity.
- * @param inMemory Whether the member keeps everything in memory instead, and loses it when it stops.
+ * @param inMemory Whether the member keeps everything in memory instead, and loses it when it stops. Overrides
+ *     coracle.data-directory and coracle.require-data.
  * @param members First members of a new cluster, the same on each of them: their addresses by their ids.
  * @param id Which of coracle.members this one is, if its address does not tell.
- * @param join Addresses of members whose cluster this one joins if it has no data.
+ * @param join Addresses of members whose cluster this one joins if it has no data. Overrides coracle.members and its
+ *     coracle.id.
  * @param bootstrap Addresses to ask for a cluster to join before a member without data begins a new one.
  * @param replaces With coracle.join: id of a lost member whose place the new one takes.
  * @param learner With coracle.join: whether the new member gets the log and answers reads, but does not vote.
@@ -55,6 +56,7 @@ import org.springframework.util.unit.DataSize;
  * @param olderMembers Whether members of a version before client sessions may take part, during an upgrade.
  * @param certificateRoles Whether others may do only what their certificates say: as members, clients or administrators.
  * @param ssl How the members encrypt what they send to each other. Without it, they do not.
+ * @param client A client for an application that is not a member.
  */
 @ConfigurationProperties(RaftProperties.PREFIX)
 record RaftProperties(
@@ -90,7 +92,8 @@ record RaftProperties(
         @DefaultValue("true") boolean daemonThreads,
         @DefaultValue("false") boolean olderMembers,
         @DefaultValue("false") boolean certificateRoles,
-        @Nullable Ssl ssl) {
+        @Nullable Ssl ssl,
+        @Nullable Client client) {
     static final String PREFIX = "coracle";
 
     /**
@@ -99,6 +102,15 @@ record RaftProperties(
      * @param bundle Name of an SSL bundle with the member's certificate and the authority that signs those of all members.
      */
     record Ssl(@Nullable String bundle) {}
+
+    /**
+     * A client for an application that is not a member.
+     *
+     * @param addresses Addresses of members, host:port. One that answers is enough.
+     */
+    record Client(@Nullable List<String> addresses) {
+        static final String ADDRESSES = PREFIX + ".client.addresses";
+    }
 
     /** The name of the property for a setting of {@link RaftBuilder}. */
     static String nameOf(String setting) {
@@ -113,18 +125,18 @@ record RaftProperties(
     void applyTo(RaftBuilder<?, ?, ?> builder) {
         builder.settingNames(RaftProperties::nameOf)
                 .learner(learner)
-                .requireData(requireData)
+                .requireData(requireData && !inMemory)
                 .daemonThreads(daemonThreads)
                 .olderMembers(olderMembers)
                 .certificateRoles(certificateRoles);
         set(raftAddress, builder::raftAddress);
         set(advertiseAddress, builder::advertiseAddress);
-        set(dataDirectory, builder::dataDirectory);
         if (inMemory) {
             builder.inMemory();
+        } else {
+            set(dataDirectory, builder::dataDirectory);
         }
         applyMode(builder);
-        set(id, builder::id);
         set(replaces, builder::replaces);
         set(ignoreCluster, builder::ignoreCluster);
         set(clusterName, builder::clusterName);
@@ -145,18 +157,51 @@ record RaftProperties(
         set(maxPendingBytes, size -> builder.maxPendingBytes(size.toBytes()));
     }
 
-    private void applyMode(RaftBuilder<?, ?, ?> builder) {
-        if (Stream.of(members, join, bootstrap).filter(Objects::nonNull).count() > 1) {
-            throw new IllegalArgumentException(nameOf("members") + ", " + nameOf("join") + " and " + nameOf("bootstrap")
-                    + ": at most one of them may be given, as each says how a member without data begins");
+    /**
+     * Hands a client the settings that apply to it.
+     *
+     * @throws IllegalArgumentException if a value breaks a rule, naming the property, the value and the rule
+     */
+    void applyTo(RaftClient.Builder<?, ?> builder) {
+        if (client == null || client.addresses() == null || client.addresses().isEmpty()) {
+            throw new IllegalArgumentException(Client.ADDRESSES + ": give the address of at least one member");
         }
-        set(
-                members,
-                addresses -> builder.members(addresses.entrySet().stream()
-                        .map(member -> Member.voter(member.getKey(), member.getValue()))
-                        .toList()));
-        set(join, addresses -> builder.join(addresses.toArray(String[]::new)));
-        set(bootstrap, addresses -> builder.bootstrap(addresses.toArray(String[]::new)));
+        Integer entryBytes = maxEntryBytes == null ? null : toInt("maxEntryBytes", maxEntryBytes);
+        try {
+            builder.addresses(client.addresses());
+            set(clusterName, builder::clusterName);
+            set(requestTimeout, builder::requestTimeout);
+            set(entryBytes, builder::maxEntryBytes);
+            set(maxPendingBytes, size -> builder.maxPendingBytes(size.toBytes()));
+        } catch (IllegalArgumentException e) {
+            // The builder's errors begin with the name of its method.
+            String[] parts = String.valueOf(e.getMessage()).split(":", 2);
+            String property = parts[0].equals("addresses") ? Client.ADDRESSES : nameOf(parts[0]);
+            throw new IllegalArgumentException(property + ":" + parts[1], e);
+        }
+    }
+
+    private void applyMode(RaftBuilder<?, ?, ?> builder) {
+        if (bootstrap != null && (members != null || join != null)) {
+            throw new IllegalArgumentException(
+                    nameOf("bootstrap") + ": " + bootstrap + " must not be given with " + nameOf("members") + " or "
+                            + nameOf("join") + ", which also say how a member without data begins");
+        }
+        // Spring cannot unset a map, so an emptied instance and a test both inherit the members of the shared file.
+        boolean isTestOnAnyPort =
+                inMemory && dataDirectory != null && raftAddress != null && raftAddress.endsWith(":0");
+        if (members == null) {
+            set(id, builder::id);
+            set(join, addresses -> builder.join(addresses.toArray(String[]::new)));
+            set(bootstrap, addresses -> builder.bootstrap(addresses.toArray(String[]::new)));
+        } else if (join != null && !join.isEmpty()) {
+            builder.join(join.toArray(String[]::new));
+        } else if (!isTestOnAnyPort) {
+            set(id, builder::id);
+            builder.members(members.entrySet().stream()
+                    .map(member -> Member.voter(member.getKey(), member.getValue()))
+                    .toList());
+        }
     }
 
     private static <T> void set(@Nullable T value, Consumer<T> setting) {

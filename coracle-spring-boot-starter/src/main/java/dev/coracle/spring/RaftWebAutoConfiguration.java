@@ -1,6 +1,6 @@
 package dev.coracle.spring;
 
-import dev.coracle.Raft;
+import dev.coracle.Proposer;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -10,10 +10,10 @@ import org.springframework.http.ProblemDetail;
 import org.springframework.web.bind.annotation.ControllerAdvice;
 
 /** Answers the web requests whose commands or queries fail. */
-@AutoConfiguration(after = RaftAutoConfiguration.class)
+@AutoConfiguration(after = {RaftAutoConfiguration.class, RaftClientAutoConfiguration.class})
 @ConditionalOnWebApplication
 @ConditionalOnClass({ControllerAdvice.class, ProblemDetail.class})
-@ConditionalOnBean(Raft.class)
+@ConditionalOnBean(Proposer.class)
 class RaftWebAutoConfiguration {
     @Bean
     RaftExceptionAdvice coracleExceptionAdvice() {

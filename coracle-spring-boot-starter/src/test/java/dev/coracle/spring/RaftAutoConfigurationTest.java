@@ -3,8 +3,10 @@ package dev.coracle.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.Codec;
+import dev.coracle.Proposer;
 import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
+import dev.coracle.RaftClient;
 import dev.coracle.RaftListener;
 import dev.coracle.StateMachine;
 import dev.coracle.StopReason;
@@ -16,6 +18,7 @@ import java.io.InputStream;
 import java.lang.reflect.Method;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -25,6 +28,7 @@ import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.beans.factory.BeanCreationException;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.LazyInitializationBeanFactoryPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.ssl.SslAutoConfiguration;
@@ -42,6 +46,7 @@ class RaftAutoConfigurationTest {
             .withConfiguration(AutoConfigurations.of(
                     SslAutoConfiguration.class,
                     RaftAutoConfiguration.class,
+                    RaftClientAutoConfiguration.class,
                     RaftActuatorAutoConfiguration.class,
                     RaftWebAutoConfiguration.class));
     private final ApplicationContextRunner member = bare.withUserConfiguration(SumMachine.class)
@@ -113,8 +118,8 @@ class RaftAutoConfigurationTest {
                 .endsWith(": coracle.max-entry-bytes: 9437184 must be from 1 to 8388608");
         assertThat(failure("coracle.segment-bytes=3GB"))
                 .endsWith(": coracle.segment-bytes: 3221225472B must be less than 2GB");
-        assertThat(failure("coracle.join=127.0.0.1:1", "coracle.members.1=127.0.0.1:2"))
-                .contains("coracle.members, coracle.join and coracle.bootstrap: at most one of them may be given");
+        assertThat(failure("coracle.bootstrap=127.0.0.1:1", "coracle.members.1=127.0.0.1:2"))
+                .contains("coracle.bootstrap: [127.0.0.1:1] must not be given with coracle.members or coracle.join");
     }
 
     /** What the application prints when it does not start. */
@@ -181,6 +186,97 @@ class RaftAutoConfigurationTest {
         }
     }
 
+    /** Proposes as soon as its member leads. */
+    static final class LeaderJob implements RaftListener {
+        final CompletableFuture<Long> result = new CompletableFuture<>();
+        private final Raft<Long, Long, Sum> raft;
+
+        LeaderJob(Raft<Long, Long, Sum> raft) {
+            this.raft = raft;
+            // The event precedes the bean.
+            raft.awaitLeader().join();
+        }
+
+        @Override
+        public void onLeadershipGained(long term) {
+            result.complete(raft.propose(7L).join());
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    static class LateJob {
+        @Bean
+        LeaderJob job(Raft<Long, Long, Sum> raft) {
+            return new LeaderJob(raft);
+        }
+    }
+
+    @Test
+    void aListenerCanHaveTheMemberInjectedWhicheverIsCreatedFirst() {
+        for (var runner : List.of(member.withBean(LeaderJob.class), member.withUserConfiguration(LateJob.class))) {
+            runner.run(context -> assertThat(context.getBean(LeaderJob.class).result)
+                    .succeedsWithin(20, TimeUnit.SECONDS)
+                    .isEqualTo(7L));
+        }
+    }
+
+    @Test
+    void aTestOverridesTheDirectoryAndAJoinerOverridesTheMembers(@TempDir Path folder) {
+        ApplicationContextRunner shared = member.withPropertyValues(
+                "coracle.data-directory=" + folder,
+                "coracle.members.8=127.0.0.1:1",
+                "coracle.members.9=127.0.0.1:2",
+                "coracle.id=9");
+        shared.withPropertyValues("coracle.require-data=true").run(first -> {
+            Caller founder = first.getBean(Caller.class);
+            assertThat(founder.add(40)).isEqualTo(40);
+            assertThat(folder).isEmptyDirectory();
+
+            ApplicationContextRunner joiner = shared.withPropertyValues(
+                    "coracle.in-memory=false",
+                    "coracle.segment-bytes=64KB",
+                    "coracle.learner=true",
+                    "coracle.join=" + founder.raft().raftAddress());
+            joiner.run(second -> assertThat(second.getBean(Caller.class).add(2)).isEqualTo(42));
+            joiner.run(
+                    restarted -> assertThat(restarted.getBean(Raft.class).id()).isEqualTo(2));
+        });
+    }
+
+    record Outsider(
+            RaftClient<Texts.Put, String> client,
+            Proposer<Texts.Put, String> proposer,
+            ObjectProvider<RaftClient<Texts.Put, String>> provider) {}
+
+    @Test
+    void addressesAreEnoughForAClientThatClosesWithTheContext() {
+        bare.withBean(Texts.class)
+                .withPropertyValues("coracle.raft-address=127.0.0.1:0", "coracle.in-memory=true")
+                .run(server -> bare.withBean(Outsider.class)
+                        .withPropertyValues(
+                                "coracle.request-timeout=30s",
+                                "coracle.client.addresses[0]="
+                                        + server.getBean(Raft.class).raftAddress())
+                        .run(context -> {
+                            Outsider outsider = context.getBean(Outsider.class);
+                            RaftClient<Texts.Put, String> client = outsider.client();
+                            assertThat(client)
+                                    .isSameAs(outsider.proposer())
+                                    .isSameAs(outsider.provider().getObject());
+                            assertThat(client.propose(new Texts.Put("hello")).join())
+                                    .isNull();
+                            assertThat(client.propose(new Texts.Put("bye")).join())
+                                    .isEqualTo("hello");
+                            context.close();
+                            assertThat(client.propose(new Texts.Put("late"))).isCompletedExceptionally();
+                        }));
+        bare.withBean(Outsider.class)
+                .withPropertyValues("coracle.client.addresses=7000")
+                .run(context -> assertThat(context)
+                        .getFailure()
+                        .hasMessageContaining("coracle.client.addresses: 7000 must be host:port"));
+    }
+
     /** Keeps the last text; its commands are records, and its results may be null. */
     static final class Texts implements StateMachine<Texts.Put, String> {
         record Put(String text) {}
@@ -206,7 +302,7 @@ class RaftAutoConfigurationTest {
     @Test
     void beansAreTheCodecsOfTheirTypes() {
         bare.withUserConfiguration(TwoCodecs.class).run(context -> {
-            Codecs codecs = new Codecs(context, new Texts());
+            Codecs codecs = new Codecs(context.getBeanFactory(), new Texts());
             assertThat(codecs.commands()).isSameAs(context.getBean("puts"));
             assertThat(codecs.results()).isSameAs(context.getBean("texts"));
         });
@@ -228,7 +324,7 @@ class RaftAutoConfigurationTest {
     @Test
     void typesThatTheFrameworkKnowsNeedNoCodec() {
         bare.run(context -> {
-            Codecs codecs = new Codecs(context, new Texts());
+            Codecs codecs = new Codecs(context.getBeanFactory(), new Texts());
             Texts.Put put = new Texts.Put("a");
             assertThat(codecs.commands().decode(codecs.commands().encode(put))).isEqualTo(put);
             assertThat(codecs.results().decode(codecs.results().encode(null))).isNull();
@@ -255,9 +351,9 @@ class RaftAutoConfigurationTest {
     @Test
     void aTypeWithoutACodecIsNamed() {
         bare.run(context -> {
-            assertThat(refusal(() -> new Codecs(context, new Odd<String>()).commands()))
+            assertThat(refusal(() -> new Codecs(context.getBeanFactory(), new Odd<String>()).commands()))
                     .contains("Odd leaves the type of its commands open");
-            assertThat(refusal(() -> new Codecs(context, new Odd<String>() {}).results()))
+            assertThat(refusal(() -> new Codecs(context.getBeanFactory(), new Odd<String>() {}).results()))
                     .startsWith("the results of the state machine need a bean of type Codec<java.lang.Thread>");
         });
     }

@@ -6,7 +6,7 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 
-/** The sum of all commands. */
+/** The sum of all commands. An overflow stops the member. */
 final class Sum implements StateMachine<Long, Long> {
     private long value;
 
@@ -16,7 +16,7 @@ final class Sum implements StateMachine<Long, Long> {
 
     @Override
     public Long apply(Long number) {
-        value += number;
+        value = Math.addExact(value, number);
         return value;
     }
 

@@ -1,0 +1,39 @@
+package dev.coracle.spring;
+
+import java.util.Map;
+import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.MapPropertySource;
+
+/**
+ * Adds the member to the readiness probe, unless the application configures that group itself. It uses properties because
+ * they are the same in Spring Boot 3 and 4, and the classes are not.
+ */
+final class ReadinessGroup implements BeanFactoryPostProcessor {
+    private static final String GROUP = "management.endpoint.health.group.readiness";
+
+    @Override
+    public void postProcessBeanFactory(ConfigurableListableBeanFactory beans) {
+        ConfigurableEnvironment environment = beans.getBean(ConfigurableEnvironment.class);
+        // A group that names a missing indicator fails the start.
+        if (!beans.containsBean("readinessStateHealthIndicator")
+                || !beans.containsBean("coracleHealthIndicator")
+                || Binder.get(environment)
+                        .bind(GROUP, Bindable.mapOf(String.class, Object.class))
+                        .isBound()) {
+            return;
+        }
+        // Unlike the built-in probe, a configured group would inherit the endpoint's details and statuses.
+        Map<String, Object> group = Map.of(
+                GROUP + ".include", "readinessState,coracle",
+                GROUP + ".show-components", "never",
+                GROUP + ".show-details", "never",
+                GROUP + ".status.order", "down,out-of-service,up,unknown",
+                GROUP + ".status.http-mapping.down", 503,
+                GROUP + ".status.http-mapping.out-of-service", 503);
+        environment.getPropertySources().addLast(new MapPropertySource("coracleReadiness", group));
+    }
+}
