@@ -262,6 +262,11 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
         return promise;
     }
 
+    /** The cluster's {@linkplain RaftBuilder#clusterName name}. */
+    public String clusterName() {
+        return engine.file().clusterName();
+    }
+
     /** Whose protocol the cluster speaks. */
     public Dialect dialect() {
         return engine.file().dialect();

@@ -37,6 +37,8 @@ public final class MemberObserver implements StorageObserver, RaftListener {
     /** What {@link StatusPage} shows. */
     final RecentHistory history = new RecentHistory();
 
+    final Outages outages = new Outages(history);
+
     private final List<WorkMeters> workMeters = new CopyOnWriteArrayList<>();
     private final List<PeerMeters> peerMeters = new CopyOnWriteArrayList<>();
 
@@ -90,7 +92,7 @@ public final class MemberObserver implements StorageObserver, RaftListener {
             each.synced(nanos, bytes);
         }
         if (nanos >= SLOW_NANOS) {
-            history.happened("a sync of the log took " + nanos / 1_000_000 + " ms");
+            history.happened(Severity.WARNING, "a sync of the log took " + nanos / 1_000_000 + " ms");
         }
         if (nanos >= SLOW_NANOS && recorder != null) {
             recorder.slowSync(nanos, bytes);
@@ -127,6 +129,7 @@ public final class MemberObserver implements StorageObserver, RaftListener {
     public void onSnapshotSent(long to, boolean failed) {
         increment(failed ? unsentSnapshots : sentSnapshots, to);
         history.happened(
+                failed ? Severity.WARNING : Severity.INFO,
                 "a snapshot " + (failed ? "did not reach" : "was sent to") + " node " + Long.toUnsignedString(to));
     }
 
@@ -134,6 +137,11 @@ public final class MemberObserver implements StorageObserver, RaftListener {
     public void onSnapshotReceived(long from) {
         increment(receivedSnapshots, from);
         history.happened("a snapshot came from node " + Long.toUnsignedString(from));
+    }
+
+    @Override
+    public void onPeerSilent(long peer, boolean silent) {
+        outages.observed(peer, silent);
     }
 
     @Override
@@ -147,6 +155,7 @@ public final class MemberObserver implements StorageObserver, RaftListener {
 
     @Override
     public synchronized void onMembersChanged(List<Member> members) {
+        outages.membersChanged(members);
         history.happened("the members are "
                 + members.stream().map(RecentHistory::describe).collect(Collectors.joining(", ")));
         peerMeters.forEach(peers -> peers.show(members));

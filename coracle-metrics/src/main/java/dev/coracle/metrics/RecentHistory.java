@@ -15,7 +15,7 @@ final class RecentHistory {
     private static final int MOST_EVENTS = 50;
 
     /** Something that happened. */
-    record Event(Instant time, String text) {}
+    record Event(Instant time, Severity severity, String text) {}
 
     /**
      * The last {@link #SECONDS} seconds, the oldest first; the present one is left out.
@@ -62,11 +62,20 @@ final class RecentHistory {
         commitMicros[place] = Math.max(commitMicros[place], TimeUnit.NANOSECONDS.toMicros(nanos));
     }
 
-    synchronized void happened(String text) {
+    void happened(String text) {
+        happened(Severity.INFO, text);
+    }
+
+    synchronized void happened(Severity severity, String text) {
         if (events.size() == MOST_EVENTS) {
-            events.removeLast();
+            // A slow disk must not push the deaths and returns of members out of the list.
+            List<Event> warnings = events.stream()
+                    .filter(event -> event.severity() == Severity.WARNING)
+                    .toList();
+            events.removeLastOccurrence(
+                    warnings.size() > MOST_EVENTS / 2 ? warnings.get(warnings.size() - 1) : events.getLast());
         }
-        events.addFirst(new Event(Instant.now(), text));
+        events.addFirst(new Event(Instant.now(), severity, text));
     }
 
     /** The last events, the newest first. */

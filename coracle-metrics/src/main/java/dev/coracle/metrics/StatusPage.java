@@ -1,7 +1,6 @@
 package dev.coracle.metrics;
 
 import dev.coracle.MemberChanges;
-import dev.coracle.MemberReport;
 import dev.coracle.Raft;
 import dev.coracle.RaftException;
 import dev.coracle.metrics.MonitoringEndpoints.Response;
@@ -9,22 +8,17 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
-import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A page for people about a cluster, for any web server: members, roles and log positions, what is wrong, throughput and
- * latency of the last minutes, and the last events of one member. It hands leadership over, takes snapshots, promotes, demotes
- * and removes members, each after a question. The application hands over requests whose path is one of these, and sends what is
- * returned:
+ * A web page that tells whether a cluster is healthy, for any web server. It shows a verdict, the state of each member, and
+ * the recent load and events of the member that serves it. Its buttons transfer leadership, take snapshots, and promote, demote
+ * and remove members. The application passes these requests, below any prefix, to {@link #answer}:
  *
  * <table>
  * <caption>Requests</caption>
@@ -49,23 +43,30 @@ public final class StatusPage {
 
     private final Raft<?, ?, ?> raft;
     private final RecentHistory history;
-    private final String page;
+    private final Outages outages;
+    private final String page = resource("status-page.html")
+            .replace("/* status-page.css */", resource("status-page.css"))
+            .replace("/* status-page.js */", resource("status-page.js"));
     private final boolean readOnly;
 
     /** @param observer the one that {@code raft} was built with */
     public StatusPage(Raft<?, ?, ?> raft, MemberObserver observer) {
-        this(raft, observer.history, false);
+        this(raft, observer.history, observer.outages, false);
     }
 
-    private StatusPage(Raft<?, ?, ?> raft, RecentHistory history, boolean readOnly) {
+    private StatusPage(Raft<?, ?, ?> raft, RecentHistory history, Outages outages, boolean readOnly) {
         this.raft = raft;
         this.history = history;
+        this.outages = outages;
         this.readOnly = readOnly;
-        try (InputStream in = StatusPage.class.getResourceAsStream("status-page.html")) {
+    }
+
+    private static String resource(String name) {
+        try (InputStream in = StatusPage.class.getResourceAsStream(name)) {
             if (in == null) {
-                throw new IllegalStateException("status-page.html is missing in the jar");
+                throw new IllegalStateException(name + " is missing in the jar");
             }
-            page = new String(in.readAllBytes(), StandardCharsets.UTF_8);
+            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -73,7 +74,7 @@ public final class StatusPage {
 
     /** The same page without buttons. It refuses all actions with status 403. */
     public StatusPage readOnly() {
-        return new StatusPage(raft, history, true);
+        return new StatusPage(raft, history, outages, true);
     }
 
     /**
@@ -99,12 +100,19 @@ public final class StatusPage {
         if (path.equals(PAGE)) {
             return CompletableFuture.completedFuture(new Response(200, HTML, page));
         }
-        return path.equals(DATA)
-                ? raft.reports()
-                        .handle((reports, failure) -> failure == null
-                                ? new Response(200, "application/json", json(reports))
-                                : failed(failure))
-                : CompletableFuture.completedFuture(text(404, "there is no " + path));
+        return path.equals(DATA) ? data() : CompletableFuture.completedFuture(text(404, "there is no " + path));
+    }
+
+    private CompletableFuture<Response> data() {
+        long changesBefore = outages.changes();
+        return raft.reports().handle((reports, failure) -> {
+            if (failure != null) {
+                return failed(failure);
+            }
+            outages.reported(reports, changesBefore);
+            return new Response(
+                    200, "application/json", ClusterJson.of(raft.clusterName(), raft.id(), readOnly, reports, history));
+        });
     }
 
     /**
@@ -156,66 +164,5 @@ public final class StatusPage {
 
     private static Response text(int status, String text) {
         return new Response(status, "text/plain; charset=utf-8", text + '\n');
-    }
-
-    // ---- the data
-
-    private String json(List<MemberReport> reports) {
-        StringBuilder json = new StringBuilder("{\"self\":").append(quoted(Long.toUnsignedString(raft.id())));
-        json.append(",\"members\":[");
-        String separator = "";
-        for (MemberReport report : reports) {
-            json.append(separator);
-            append(report, json);
-            separator = ",";
-        }
-        RecentHistory.Load load = history.load();
-        return json.append("],\"problems\":")
-                .append(MemberReport.problems(reports).stream()
-                        .map(StatusPage::quoted)
-                        .collect(Collectors.joining(",", "[", "]")))
-                .append(",\"entriesPerSecond\":")
-                .append(Arrays.toString(load.entries()))
-                .append(",\"commitMicros\":")
-                .append(Arrays.toString(load.commitMicros()))
-                .append(",\"events\":")
-                .append(history.events().stream()
-                        .map(event -> "{\"time\":" + quoted(event.time().toString()) + ",\"text\":"
-                                + quoted(event.text()) + "}")
-                        .collect(Collectors.joining(",", "[", "]")))
-                .append('}')
-                .toString();
-    }
-
-    private static void append(MemberReport report, StringBuilder json) {
-        json.append("{\"id\":")
-                .append(quoted(Long.toUnsignedString(report.member().id())));
-        json.append(",\"address\":").append(quoted(report.member().address()));
-        json.append(",\"role\":").append(quoted(report.member().role().name().toLowerCase(Locale.ROOT)));
-        json.append(",\"silence\":").append(quoted(report.silence()));
-        json.append(",\"version\":").append(quoted(report.version()));
-        json.append(",\"term\":").append(quoted(Long.toUnsignedString(report.term())));
-        json.append(",\"leaderForSeconds\":").append(report.leaderFor().toSeconds());
-        json.append(",\"commit\":").append(report.commit());
-        json.append(",\"applied\":").append(report.applied());
-        json.append(",\"last\":").append(report.lastIndex());
-        json.append(",\"snapshot\":").append(report.snapshotIndex());
-        json.append(",\"usableBytes\":").append(report.usableBytes()).append('}');
-    }
-
-    /** A text as a string of JSON (RFC 8259 §7). */
-    private static String quoted(String text) {
-        StringBuilder quoted = new StringBuilder("\"");
-        for (int i = 0; i < text.length(); i++) {
-            char c = text.charAt(i);
-            if (c == '"' || c == '\\') {
-                quoted.append('\\').append(c);
-            } else if (c < ' ' || Character.isSurrogate(c)) {
-                quoted.append(String.format(Locale.ROOT, "\\u%04x", (int) c));
-            } else {
-                quoted.append(c);
-            }
-        }
-        return quoted.append('"').toString();
     }
 }

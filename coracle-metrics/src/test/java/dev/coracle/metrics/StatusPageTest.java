@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -68,6 +69,10 @@ class StatusPageTest {
         assertThat(data.path("events").toString()).contains("node 1 leads");
         members.get(1).close();
         assertThat(data().path("problems").toString()).contains("node 2 does not answer");
+        data = data();
+        assertThat(data.path("cluster").asText()).isEqualTo("default");
+        assertThat(data.at("/verdict/severity").asText()).isEqualTo("critical");
+        assertThat(data.path("events").toString()).contains("node 2 stopped answering");
     }
 
     @Test
@@ -89,6 +94,25 @@ class StatusPageTest {
                 .isEqualTo(403);
         assertThat(page.get("/nothing").join().status()).isEqualTo(404);
         assertThat(data().path("members")).hasSize(2);
+    }
+
+    @Test
+    void aHangingStateMachineIsNotHealthy() throws Exception {
+        Sum sum = new Sum();
+        try (var raft = Raft.builder(sum, Codec.int64(), Codec.int64())
+                .raftAddress("127.0.0.1:0")
+                .inMemory()
+                .tickInterval(Duration.ofMillis(10))
+                .start()) {
+            page = new StatusPage(raft, new MemberObserver());
+            synchronized (sum.gate) {
+                var unused = raft.propose(1L);
+                while (!data().at("/members/0/condition").asText().equals("Hangs")) {
+                    assertThat(Thread.interrupted()).as("timed out").isFalse();
+                    LockSupport.parkNanos(10_000_000); // Only polls less often.
+                }
+            }
+        }
     }
 
     @Test

@@ -345,10 +345,11 @@ public final class Demo implements Callable<Integer> {
         print("");
     }
 
-    private void offer() {
+    private void offer() throws InterruptedException, DemoFailedException {
+        // The killed member has lost its history; the page of the new leader shows the writes and the outage.
         print(
                 "The cluster stays up until Ctrl+C. See it at %s/ in a browser, or try in another terminal:",
-                members.get(0).url());
+                leader(members).url());
         print("  curl -X PUT %s/store/1/hello", members.get(0).url());
         print("  curl %s/store/1", members.get(1).url());
         print("  curl %s/leader", members.get(2).url());

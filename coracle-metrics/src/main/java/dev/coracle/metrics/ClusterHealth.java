@@ -1,0 +1,148 @@
+package dev.coracle.metrics;
+
+import static dev.coracle.metrics.RecentHistory.name;
+
+import dev.coracle.Member;
+import dev.coracle.MemberReport;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** Judges a cluster and each of its members by the reports that one member has collected. */
+final class ClusterHealth {
+    record Verdict(Severity severity, String headline, String detail, List<String> problems) {}
+
+    /** The state of one member; {@code works} says whether the cluster can rely on it. */
+    record Condition(Severity severity, String text, boolean works) {}
+
+    private final List<MemberReport> reports;
+    private final List<String> problems;
+    private final @Nullable MemberReport leader;
+
+    ClusterHealth(List<MemberReport> reports) {
+        this.reports = reports;
+        this.problems = MemberReport.problems(reports);
+        this.leader = findLeader(reports);
+    }
+
+    /** The leader of the highest term, unless it denies that it leads. */
+    private static @Nullable MemberReport findLeader(List<MemberReport> reports) {
+        long id = reports.stream()
+                .filter(report -> report.leader() != 0)
+                .max(Comparator.comparingLong(MemberReport::term))
+                .map(MemberReport::leader)
+                .orElse(0L);
+        return reports.stream()
+                .filter(report -> report.member().id() == id && (!report.isAnswered() || report.leader() == id))
+                .findFirst()
+                .orElse(null);
+    }
+
+    Verdict verdict() {
+        int voters = countVoters(report -> true);
+        int majority = voters / 2 + 1;
+        int running = countVoters(ClusterHealth::runs);
+        if (running < majority) {
+            // A minority knows nothing about the cluster as a whole, so only the problems of members are listed.
+            return new Verdict(
+                    Severity.CRITICAL,
+                    "No majority in reach",
+                    "This member reaches " + running + " of " + voters + " voters. Either the others are down and"
+                            + " nothing can be written, or it is cut off from them.",
+                    reports.stream()
+                            .flatMap(report -> problemsOf(report).stream())
+                            .toList());
+        }
+        if (leader == null) {
+            return critical("No leader", "Writes wait for an election.");
+        }
+        if (condition(leader).severity() == Severity.CRITICAL) {
+            return critical(
+                    "The leader is failing",
+                    "Writes may fail until " + name(leader.member()) + " recovers or another member leads.");
+        }
+        int working = countVoters(report -> condition(report).works());
+        String detail = "The leader is " + name(leader.member()) + ". Working voters: " + working + " of " + voters
+                + "; a majority is " + majority + ".";
+        if (working < majority) {
+            return critical("Too few working voters", detail + " Requests may fail.");
+        }
+        // The leader also knows about joint configurations, and about voters that store too slowly.
+        int byLeader = leader.vitals().toleratedFailures();
+        int spare = byLeader < 0 ? working - majority : Math.min(working - majority, byLeader);
+        String survives =
+                ", survives " + (spare == 0 ? "no failure" : spare == 1 ? "one failure" : spare + " failures");
+        if (spare < voters - majority) {
+            return new Verdict(Severity.WARNING, "Degraded" + survives, detail, problems);
+        }
+        return problems.isEmpty()
+                        && reports.stream().allMatch(report -> condition(report).severity() == Severity.OK)
+                ? new Verdict(Severity.OK, "Healthy" + survives, detail, problems)
+                : new Verdict(Severity.WARNING, "Needs attention" + survives, detail, problems);
+    }
+
+    private Verdict critical(String headline, String detail) {
+        return new Verdict(Severity.CRITICAL, headline, detail, problems);
+    }
+
+    private int countVoters(Predicate<MemberReport> test) {
+        return (int) reports.stream()
+                .filter(report -> role(report) != Member.Role.LEARNER)
+                .filter(test)
+                .count();
+    }
+
+    /** The role according to all reports; the collecting member may not know the newest leader. */
+    Member.Role role(MemberReport report) {
+        if (report.equals(leader)) {
+            return Member.Role.LEADER;
+        }
+        return report.member().role() == Member.Role.LEARNER ? Member.Role.LEARNER : Member.Role.VOTER;
+    }
+
+    Condition condition(MemberReport report) {
+        if (isSilent(report)) {
+            return new Condition(Severity.CRITICAL, runs(report) ? "Cut off from the leader" : "No answer", false);
+        }
+        if (!report.isAnswered()) {
+            return new Condition(Severity.WARNING, "Runs, but reports no status", true);
+        }
+        // Reports state these faults only as text.
+        if (report.warnings().stream().anyMatch(warning -> warning.contains(" hangs: "))) {
+            return new Condition(Severity.CRITICAL, "Hangs", false);
+        }
+        if (report.warnings().contains("its disk is nearly full")) {
+            return new Condition(Severity.CRITICAL, "Disk full", false);
+        }
+        if (leader == null || report.leader() != leader.member().id()) {
+            return new Condition(Severity.WARNING, "Has no leader", false);
+        }
+        if (!report.unreadyReason().isEmpty()) {
+            return new Condition(Severity.WARNING, "Not ready: " + report.unreadyReason(), false);
+        }
+        return problemsOf(report).isEmpty()
+                ? new Condition(Severity.OK, "Healthy", true)
+                : new Condition(Severity.WARNING, "Needs attention", true);
+    }
+
+    /** Whether the collecting member or the leader gets no answer from a member. */
+    boolean isSilent(MemberReport report) {
+        return !runs(report)
+                || (leader != null
+                        && leader.vitals()
+                                .silentPeers()
+                                .contains(report.member().id()));
+    }
+
+    private static boolean runs(MemberReport report) {
+        return report.isAnswered() || report.isOld();
+    }
+
+    private List<String> problemsOf(MemberReport report) {
+        String name = name(report.member());
+        return problems.stream()
+                .filter(problem -> problem.startsWith(name + " ") || problem.startsWith(name + ":"))
+                .toList();
+    }
+}

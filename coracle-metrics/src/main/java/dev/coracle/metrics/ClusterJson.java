@@ -1,0 +1,83 @@
+package dev.coracle.metrics;
+
+import dev.coracle.MemberReport;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/** Formats the status page's data. Ids and terms are strings, because JavaScript's numbers have too few bits. */
+final class ClusterJson {
+    private ClusterJson() {}
+
+    static String of(String cluster, long self, boolean readOnly, List<MemberReport> reports, RecentHistory history) {
+        ClusterHealth health = new ClusterHealth(reports);
+        RecentHistory.Load load = history.load();
+        return "{\"self\":" + quoted(Long.toUnsignedString(self))
+                + ",\"cluster\":" + quoted(cluster)
+                + ",\"readOnly\":" + readOnly
+                + ",\"verdict\":" + verdict(health.verdict())
+                + ",\"members\":" + array(reports, report -> member(report, health))
+                + ",\"problems\":" + array(MemberReport.problems(reports), ClusterJson::quoted)
+                + ",\"entriesPerSecond\":" + Arrays.toString(load.entries())
+                + ",\"commitMicros\":" + Arrays.toString(load.commitMicros())
+                + ",\"events\":" + array(history.events(), ClusterJson::event) + "}";
+    }
+
+    private static String verdict(ClusterHealth.Verdict verdict) {
+        return "{\"severity\":" + word(verdict.severity())
+                + ",\"headline\":" + quoted(verdict.headline())
+                + ",\"detail\":" + quoted(verdict.detail())
+                + ",\"problems\":" + array(verdict.problems(), ClusterJson::quoted) + "}";
+    }
+
+    private static String member(MemberReport report, ClusterHealth health) {
+        ClusterHealth.Condition condition = health.condition(report);
+        return "{\"id\":" + quoted(Long.toUnsignedString(report.member().id()))
+                + ",\"address\":" + quoted(report.member().address())
+                + ",\"role\":" + word(health.role(report))
+                + ",\"severity\":" + word(condition.severity())
+                + ",\"condition\":" + quoted(condition.text())
+                + ",\"silence\":" + quoted(report.silence())
+                + ",\"version\":" + quoted(report.version())
+                + ",\"versionText\":" + quoted(report.versionText())
+                + ",\"term\":" + quoted(Long.toUnsignedString(report.term()))
+                + ",\"leaderForSeconds\":" + report.leaderFor().toSeconds()
+                + ",\"commit\":" + report.commit()
+                + ",\"applied\":" + report.applied()
+                + ",\"last\":" + report.lastIndex()
+                + ",\"snapshot\":" + report.snapshotIndex()
+                + ",\"usableBytes\":" + report.usableBytes() + "}";
+    }
+
+    private static String event(RecentHistory.Event event) {
+        return "{\"time\":" + quoted(event.time().toString())
+                + ",\"severity\":" + word(event.severity())
+                + ",\"text\":" + quoted(event.text()) + "}";
+    }
+
+    private static <T> String array(List<T> items, Function<T, String> format) {
+        return items.stream().map(format).collect(Collectors.joining(",", "[", "]"));
+    }
+
+    private static String word(Enum<?> value) {
+        return quoted(value.name().toLowerCase(Locale.ROOT));
+    }
+
+    /** A text as a string of JSON (RFC 8259 §7). */
+    private static String quoted(String text) {
+        StringBuilder quoted = new StringBuilder("\"");
+        for (int i = 0; i < text.length(); i++) {
+            char c = text.charAt(i);
+            if (c == '"' || c == '\\') {
+                quoted.append('\\').append(c);
+            } else if (c < ' ' || Character.isSurrogate(c)) {
+                quoted.append(String.format(Locale.ROOT, "\\u%04x", (int) c));
+            } else {
+                quoted.append(c);
+            }
+        }
+        return quoted.append('"').toString();
+    }
+}

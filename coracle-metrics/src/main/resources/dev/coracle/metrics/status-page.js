@@ -1,0 +1,229 @@
+// Polls cluster.json and shows it. The server judges the cluster; this script only judges whether the data is current.
+
+const POLL_MILLIS = 1000;
+/** A request that takes longer casts doubt on a healthy verdict. */
+const SLOW_MILLIS = 2000;
+/** Longer than the 5 s for which the server waits for a frozen peer. */
+const TIMEOUT_MILLIS = 8000;
+const ACTION_TIMEOUT_MILLIS = 60000;
+
+const QUESTIONS = {
+  transfer: id => `Make node ${id} the leader?`,
+  promote: id => `Make node ${id} a voter?`,
+  demote: id => `Make node ${id} a learner, which does not vote?`,
+  snapshot: id => `Take a snapshot of node ${id} now?`,
+  remove: id => `Remove node ${id} from the cluster? It cannot return with its data.`,
+};
+
+// The page may be mounted at any path, with or without a trailing slash.
+const base = location.origin + location.pathname.replace(/\/?$/, '/');
+const find = (selector, parent = document) => parent.querySelector(selector);
+const instantiate = template => document.importNode(find(template).content, true);
+
+/** The last data that arrived, and when it was requested. */
+let data, dataTime;
+/** When the pending request was sent, if there is one. */
+let pendingSince;
+/** Why the last request failed, if it did. */
+let failure;
+
+// ---- formats
+
+const number = new Intl.NumberFormat('en', {maximumFractionDigits: 1}).format;
+const compact = new Intl.NumberFormat('en', {notation: 'compact'}).format;
+const clock = new Intl.DateTimeFormat(undefined, {timeStyle: 'medium', hourCycle: 'h23'}).format;
+const day = new Intl.DateTimeFormat(undefined, {month: 'short', day: 'numeric'}).format;
+
+function duration(seconds) {
+  const [size, unit] = [[86400, 'd'], [3600, 'h'], [60, 'min']].find(([size]) => seconds >= size) ?? [1, 's'];
+  return `${Math.floor(seconds / size)} ${unit}`;
+}
+
+function bytes(count) {
+  return count >= 1e9 ? `${number(count / 1e9)} GB` : `${number(count / 1e6)} MB`;
+}
+
+// ---- updates in place, which keep the selection and the focus
+
+function setText(element, text) {
+  if (!element.firstChild) element.append(text);
+  else if (element.firstChild.data !== text) element.firstChild.data = text;
+}
+
+/** Like setText, but leaves a value alone while the user has selected just that value. */
+function setValue(element, text) {
+  const selection = getSelection();
+  const selected = element.contains(selection.anchorNode) && selection.toString().trim();
+  if (!selected || !element.textContent.includes(selected)) setText(element, text);
+}
+
+/** Gives a list one row per item, and reuses the rows of known keys. */
+function setRows(list, template, items, keyOf, show) {
+  const keys = items.map((item, i) => String(keyOf(item, i)));
+  [...list.children].filter(row => !keys.includes(row.dataset.key)).forEach(row => row.remove());
+  items.forEach((item, i) => {
+    if (list.children[i]?.dataset.key !== keys[i]) {
+      list.insertBefore(instantiate(template), list.children[i] ?? null);
+      list.children[i].dataset.key = keys[i];
+    }
+    show(list.children[i], item);
+  });
+  [...list.children].slice(items.length).forEach(row => row.remove());
+}
+
+// ---- views
+
+/** The verdict that replaces the server's while the data cannot be trusted. */
+function staleVerdict() {
+  const source = data ? `node ${data.self}` : 'this member';
+  if (failure) {
+    const detail = `${failure}. The cluster may still work: open the page of another member.`;
+    return {severity: 'critical', headline: `No status from ${source}`, detail};
+  }
+  // With a member that is known not to answer, every request is slow.
+  if (pendingSince && Date.now() - pendingSince > SLOW_MILLIS && !data?.members.some(member => member.silence)) {
+    const detail = `Either ${source} or one of its peers is slow to answer.`;
+    return {severity: 'warning', headline: 'Waiting for the status …', detail};
+  }
+  // Browsers pause timers in hidden tabs and during sleep.
+  if (!data || Date.now() - dataTime > 2 * TIMEOUT_MILLIS) {
+    return {severity: 'unknown', headline: 'Connecting …', detail: ''};
+  }
+  return null;
+}
+
+function render() {
+  const stale = staleVerdict();
+  const verdict = stale ?? data.verdict;
+  find('#verdict').dataset.severity = verdict.severity;
+  setText(find('#headline'), verdict.headline);
+  setText(find('#detail'), verdict.detail);
+  setRows(find('#problems'), '#problem', verdict.problems ?? [], (_, i) => i, setValue);
+  document.title = `${verdict.headline} · ${data?.cluster ?? 'Coracle'}`;
+  if (!data) return;
+
+  setText(find('#cluster'), data.cluster);
+  setText(find('#age'), `As seen by node ${data.self}, ${duration((Date.now() - dataTime) / 1000)} ago`);
+  find('main').hidden = false;
+  find('main').classList.toggle('stale', Boolean(stale));
+  setRows(find('#members'), '#member', data.members, member => member.id, (card, member) => {
+    showMember(card, member, stale);
+    showButtons(card, member);
+  });
+  setRows(find('#events'), '#event', data.events, event => event.time + event.text, showEvent);
+  showChart(find('#entries'), data.entriesPerSecond, 'No entries in the last five minutes');
+  showChart(find('#commits'), data.commitMicros.map(micros => micros / 1000), 'None measured; only the leader does');
+}
+
+function showMember(card, member, stale) {
+  const role = member.role === 'voter' && member.severity === 'ok' ? 'follower' : member.role;
+  const tenure = role === 'leader' && member.severity === 'ok' ? `, leads for ${duration(member.leaderForSeconds)}` : '';
+  card.dataset.role = stale ? '' : role;
+  card.dataset.severity = stale ? 'unknown' : member.severity;
+  setText(find('h2', card), `Node ${member.id}`);
+  setText(find('.role', card), stale ? `was ${role}` : role);
+  setText(find('.address', card), member.address);
+  setText(find('.condition', card), stale ? 'Unknown' : member.condition + tenure);
+
+  const commit = Math.max(member.applied, ...data.members.map(each => each.commit));
+  const facts = {
+    applied: number(member.applied),
+    behind: number(commit - member.applied),
+    snapshot: member.snapshot ? number(member.snapshot) : 'none',
+    term: member.term,
+    disk: member.usableBytes < 0 ? '–' : bytes(member.usableBytes),
+  };
+  for (const [name, text] of Object.entries(facts)) {
+    setValue(find(`.${name}`, card), member.silence ? '–' : text);
+  }
+  setText(find('.version', card), member.versionText || '–');
+}
+
+function showButtons(card, member) {
+  const offered = {
+    transfer: member.role === 'voter' && member.severity !== 'critical',
+    promote: member.role === 'learner',
+    demote: member.role !== 'learner' && data.members.length > 1,
+    snapshot: member.id === data.self,
+    remove: data.members.length > 1,
+  };
+  find('.actions', card).hidden = data.readOnly;
+  for (const button of card.querySelectorAll('button')) {
+    button.hidden = !offered[button.name];
+    button.disabled = Boolean(failure);
+    button.ariaLabel = `${button.textContent}, node ${member.id}`;
+    button.onclick = () => act(member.id, button, find('output', card));
+  }
+}
+
+function showEvent(row, event) {
+  const time = new Date(event.time);
+  row.dataset.severity = event.severity;
+  setText(find('time', row), day(time) === day(new Date()) ? clock(time) : `${day(time)}, ${clock(time)}`);
+  setText(find('span', row), event.text);
+}
+
+function showChart(chart, values, emptyText) {
+  if (!find('svg', chart)) chart.append(instantiate('#chart'));
+  const peak = Math.max(...values);
+  const magnitude = 10 ** Math.floor(Math.log10(peak || 1));
+  const top = [2, 4, 6, 8, 10].map(step => step * magnitude).find(limit => limit >= peak);
+  const points = values.map((value, second) => `${second + 1},${100 - 100 * value / top}`).join(' ');
+  find('polyline', chart).setAttribute('points', points);
+  find('polygon', chart).setAttribute('points', `1,100 ${points} ${values.length},100`);
+  setText(find('.top', chart), compact(top));
+  setText(find('.middle', chart), compact(top / 2));
+  const summary = `Node ${data.self}: latest ${number(values.at(-1))}, peak ${number(peak)}`;
+  setValue(find('.summary', chart), peak ? summary : emptyText);
+}
+
+// ---- requests
+
+/** Resolves to the status and the text of the response; the status is 0 if there is none. */
+async function request(path, timeoutMillis, options) {
+  try {
+    const response = await fetch(base + path, {cache: 'no-store', signal: AbortSignal.timeout(timeoutMillis), ...options});
+    // HTML is the error page or the login page of a proxy.
+    if (response.headers.get('Content-Type')?.startsWith('text/html')) {
+      return {status: 0, text: `Another page answered, with status ${response.status}`};
+    }
+    return {status: response.status, text: (await response.text()).trim() || `Status ${response.status}`};
+  } catch (error) {
+    const timedOut = error.name === 'TimeoutError';
+    return {status: 0, text: timedOut ? `No answer within ${timeoutMillis / 1000} s` : 'The connection failed'};
+  }
+}
+
+async function act(id, button, output) {
+  if (!confirm(QUESTIONS[button.name](id))) return;
+  const report = (severity, text) => {
+    output.dataset.severity = severity;
+    setText(output, `${button.textContent.replace(' …', '')}: ${text}`);
+  };
+  report('warning', 'working …');
+  // OriginGuard accepts Coracle-Request even if a proxy has rewritten Host.
+  const headers = {'Coracle-Request': '1', 'Content-Type': 'application/json'};
+  const {status, text} = await request(`cluster/${id}/${button.name}`, ACTION_TIMEOUT_MILLIS, {method: 'POST', headers});
+  if (status === 200) report('ok', 'done');
+  else if (status >= 400 && status < 500) report('critical', `refused (${text})`);
+  else report('warning', `not confirmed (${text})`);
+}
+
+async function poll() {
+  pendingSince = Date.now();
+  const {status, text} = await request('cluster.json', TIMEOUT_MILLIS);
+  try {
+    if (status !== 200) throw new Error(text);
+    const received = JSON.parse(text);
+    if (!received.verdict) throw new Error('It runs an older version now, so this page must be reloaded');
+    [data, dataTime, failure] = [received, pendingSince, null];
+  } catch (error) {
+    failure = error.message;
+  }
+  pendingSince = null;
+  setTimeout(poll, POLL_MILLIS);
+  render();
+}
+
+poll();
+setInterval(render, POLL_MILLIS);

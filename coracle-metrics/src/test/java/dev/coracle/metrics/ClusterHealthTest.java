@@ -1,0 +1,118 @@
+package dev.coracle.metrics;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.coracle.Member;
+import dev.coracle.MemberReport;
+import dev.coracle.node.Vitals;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class ClusterHealthTest {
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            ok                     | OK       | Healthy, survives no failure
+            ok ok ok               | OK       | Healthy, survives one failure
+            ok ok ok ok ok         | OK       | Healthy, survives 2 failures
+            ok learner learner     | OK       | Healthy, survives no failure
+            ok ok ok dead-learner  | WARNING  | Needs attention, survives one failure
+            old old ok             | WARNING  | Needs attention, survives one failure
+            ok ok warns            | WARNING  | Needs attention, survives one failure
+            ok ok ok ok dead       | WARNING  | Degraded, survives one failure
+            ok ok hangs            | WARNING  | Degraded, survives no failure
+            ok ok unready          | WARNING  | Degraded, survives no failure
+            ok ok leaderless       | WARNING  | Degraded, survives no failure
+            ok ok deposed          | WARNING  | Degraded, survives no failure
+            misses-3 ok ok         | WARNING  | Degraded, survives no failure
+            no-spare ok ok         | WARNING  | Degraded, survives no failure
+            ok full dead           | CRITICAL | Too few working voters
+            hangs hangs hangs      | CRITICAL | The leader is failing
+            dead ok ok             | CRITICAL | The leader is failing
+            leaderless ok ok       | CRITICAL | No leader
+            leaderless leaderless  | CRITICAL | No leader
+            ok dead dead learner   | CRITICAL | No majority in reach
+            """)
+    void theVerdictFollowsTheMembers(String members, Severity severity, String headline) {
+        ClusterHealth.Verdict verdict = new ClusterHealth(reports(members)).verdict();
+        assertThat(verdict.headline()).isEqualTo(headline);
+        assertThat(verdict.severity()).isEqualTo(severity);
+    }
+
+    @Test
+    void aMemberThatIsCutOffDoesNotClaimThatTheOthersHaveNoLeader() {
+        assertThat(new ClusterHealth(reports("leaderless dead dead")).verdict().problems())
+                .containsExactly("node 2 does not answer: refused", "node 3 does not answer: refused");
+    }
+
+    @Test
+    void anOutageIsRecordedOnceAndOutlastsWarnings() {
+        RecentHistory history = new RecentHistory();
+        Outages outages = new Outages(history);
+        outages.reported(reports("ok ok dead"), outages.changes());
+        outages.observed(3, true);
+        long beforeReturn = outages.changes();
+        outages.observed(3, false);
+        outages.reported(reports("ok ok dead"), beforeReturn);
+        for (int i = 0; i < 100; i++) {
+            history.happened(Severity.WARNING, "slow");
+        }
+        assertThat(history.events())
+                .hasSize(50)
+                .extracting(RecentHistory.Event::text)
+                .endsWith("slow", "node 3 is back", "node 3 stopped answering");
+    }
+
+    /** One report per word. Node 1 leads unless a word says otherwise. */
+    private static List<MemberReport> reports(String members) {
+        List<MemberReport> reports = new ArrayList<>();
+        for (String state : members.split(" ", -1)) {
+            reports.add(report(reports.size() + 1, state));
+        }
+        return reports;
+    }
+
+    private static MemberReport report(long id, String state) {
+        Member member =
+                new Member(id, "127.0.0.1:" + id, state.endsWith("learner") ? Member.Role.LEARNER : Member.Role.VOTER);
+        String silence = state.startsWith("dead") || state.equals("old") ? "refused" : "";
+        long term = state.equals("deposed") ? 1 : 2;
+        long leader = switch (state) {
+            case "dead", "dead-learner", "old", "leaderless" -> 0;
+            case "deposed" -> id;
+            default -> 1;
+        };
+        List<String> warnings = switch (state) {
+            case "warns" -> List.of("its certificate expires soon");
+            case "hangs" -> List.of("its state machine hangs: it has been applying entry 5");
+            case "full" -> List.of("its disk is nearly full");
+            default -> List.of();
+        };
+        Vitals vitals = switch (state) {
+            case "misses-3" -> new Vitals(List.of(3L), 0, Duration.ZERO, -1);
+            case "no-spare" -> new Vitals(List.of(), 0, Duration.ZERO, -1);
+            default -> Vitals.UNKNOWN;
+        };
+        String unready = state.equals("unready") ? "it is restoring a snapshot" : "";
+        return new MemberReport(
+                member,
+                silence,
+                "",
+                term,
+                leader,
+                Duration.ZERO,
+                5,
+                5,
+                5,
+                0,
+                -1,
+                warnings,
+                unready,
+                vitals,
+                state.equals("old") ? 1 : 0,
+                0);
+    }
+}
