@@ -1,16 +1,14 @@
 package dev.coracle;
 
 import dev.coracle.internal.records.EnumType;
+import dev.coracle.internal.records.ListCodec;
 import dev.coracle.internal.records.NullableCodec;
 import dev.coracle.internal.records.PlainCodec;
 import dev.coracle.internal.records.RecordCodec;
-import dev.coracle.internal.records.ValueReader;
-import dev.coracle.internal.records.ValueWriter;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
@@ -172,21 +170,7 @@ public interface Codec<T extends @Nullable Object> {
 
     /** Lists, as the bytes of one element after the other. A list that was decoded belongs to the caller. */
     static <T extends @Nullable Object> Codec<List<T>> list(Codec<T> element) {
-        Objects.requireNonNull(element, "element");
-        return PlainCodec.of(
-                values -> {
-                    ValueWriter out = new ValueWriter();
-                    values.forEach(value -> out.bytes(element.encode(value)));
-                    return out.toByteArray();
-                },
-                bytes -> {
-                    ValueReader in = new ValueReader(bytes);
-                    List<T> values = new ArrayList<>();
-                    while (!in.atEnd()) {
-                        values.add(element.decode(in.bytes()));
-                    }
-                    return values;
-                });
+        return new ListCodec<>(Objects.requireNonNull(element, "element"));
     }
 
     /**
@@ -202,12 +186,17 @@ public interface Codec<T extends @Nullable Object> {
      * static final Codec<Command> COMMANDS = Codec.records(Command.class);
      * }</pre>
      *
-     * <p>A component may be of a primitive type or its box, {@code String}, {@code byte[]}, {@code BigDecimal}, {@code
-     * BigInteger}, {@code Instant}, {@code Duration}, {@code LocalDate}, {@code UUID}, an enum, another record, such a sealed
-     * interface, or a {@code List}, {@code Set}, {@code Map} or {@code Optional} of these. All but primitive values may be
+     * <p>A component may be of a primitive type or its box, {@code String}, {@code BigDecimal}, {@code BigInteger}, {@code
+     * UUID}, {@code URI}, {@code Currency}, a value of {@code java.time}, an enum, another record, such a sealed interface, or
+     * an array, {@code List}, {@code Set}, {@code Map} or {@code Optional} of these. All but primitive values may be
      * {@code null}. Equal values have equal bytes, on each machine and with each version of Java. For this, sets and maps are
      * decoded in an order that depends on their elements alone and not on how they were built: use a {@code List} where the
      * order says something. Collections that were decoded belong to the caller, who may change them.
+     *
+     * <p>Generic records and sealed interfaces may be components with their type arguments, as in {@code Page<String>}. Sorted
+     * sets and maps ({@code Sorted}, {@code Navigable} or {@code Tree}) must have their natural order. A {@code URI} keeps its
+     * spelling, so equal ones may differ in case. The JDK of every member must know each currency and time zone that is used,
+     * and have the same rules for the zone; an {@code OffsetDateTime} needs no rules.
      *
      * <p>Logs and snapshots keep the bytes, so later versions of the types must be able to read them. A later version may
      *
@@ -217,6 +206,7 @@ public interface Codec<T extends @Nullable Object> {
      *       null}, or empty if it is a collection or an {@code Optional}, and the constructor must accept that;
      *   <li>rename components, and widen them: {@code short} to {@code int}, {@code int} to {@code long}, {@code float} to
      *       {@code double};
+     *   <li>make a set or a map sorted, if it never had a {@code null} element or key;
      *   <li>move records to another package, enclosing type or permitted sealed interface.
      * </ul>
      *
@@ -224,6 +214,11 @@ public interface Codec<T extends @Nullable Object> {
      * order or put new ones before others. Members of both versions can run together until the first value is proposed
      * that uses something new. An older member that gets such a value stops and asks for an update, since it must not
      * skip what others apply.
+     *
+     * <p>A member stores the names and types of its commands, results and {@link RaftBuilder#stateCodec state} in its data
+     * directory, also if they are inside {@link #nullable} or {@link #list}. It refuses to start if a component has moved or has
+     * an incompatible type, or a permitted type or constant was renamed; see {@link RaftBuilder#acceptCodecShape}. A removal
+     * at the end, like any other rollback, is noticed only when a value cannot be decoded.
      *
      * <p>Decoding calls the constructor of each record. The constructor may refuse values, but by rules that never change:
      * each member that cannot decode a command stops. A rule that depends on the time or on the state belongs in {@link

@@ -43,6 +43,9 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
                 Objects.requireNonNull(machine, "machine"),
                 Objects.requireNonNull(commands, "commands"),
                 Objects.requireNonNull(results, "results"));
+        if (machine instanceof ValueStateMachine<?, ?, ?> values) {
+            settings.stateCodec = values.codec();
+        }
     }
 
     /**
@@ -457,6 +460,31 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
      */
     public RaftBuilder<C, R, S> callbackExecutor(Executor value) {
         settings.callbackExecutor = Objects.requireNonNull(value, "callbackExecutor");
+        return this;
+    }
+
+    /**
+     * Names the codec with which the state machine writes its snapshots, so that a forbidden change of its {@link
+     * Codec#records records} is refused at the start. The codec of a {@link ValueStateMachine} is known without this.
+     */
+    public RaftBuilder<C, R, S> stateCodec(Codec<?> value) {
+        settings.stateCodec = Objects.requireNonNull(value, "stateCodec");
+        return this;
+    }
+
+    /**
+     * Allows a start that was refused because the types of {@link Codec#records} have changed. Nothing is converted, so set it
+     * only if no log, snapshot or other member has a value that is affected. One start of each member with it is enough.
+     *
+     * @param shapeId the id of the new types, as the error names it; it allows no other types
+     */
+    public RaftBuilder<C, R, S> acceptCodecShape(String shapeId) {
+        settings.require(
+                shapeId.matches("shape-[0-9a-f]{8}"),
+                "acceptCodecShape",
+                '"' + shapeId + '"',
+                "must be the id that the error names, such as shape-1a2b3c4d");
+        settings.acceptCodecShape = shapeId;
         return this;
     }
 

@@ -9,6 +9,8 @@ import org.jspecify.annotations.Nullable;
  * What is replicated. Every member applies the same commands in the same order, so {@code apply} must depend on nothing
  * but the state and the command: no clock, no randomness, no iteration over hash tables whose order differs from run to run.
  *
+ * <p>A {@link ValueStateMachine} needs no snapshot code.
+ *
  * <p>All methods are called by one thread, the applier's; only a pinned state is written by another. An exception out of
  * any of them stops the node, since the states of the members could differ from there. To refuse a command, return a result
  * that says so, or throw a {@link CommandRefusedException}.

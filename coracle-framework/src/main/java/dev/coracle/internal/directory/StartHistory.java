@@ -50,14 +50,27 @@ public record StartHistory(long generation, int admitted, List<Long> ids) {
         StartHistory newest = EMPTY;
         try (DiskFile file = disk.open(path, Disk.Mode.READ)) {
             for (int position : new int[] {0, SLOT_BYTES, SPARE_POSITION}) {
-                ByteBuffer bytes = ByteBuffer.allocate(SLOT_BYTES);
-                if (file.read(bytes, position) == SLOT_BYTES) {
-                    StartHistory found = decode(bytes.flip());
-                    newest = found.generation > newest.generation ? found : newest;
-                }
+                StartHistory found = readSlot(file, position);
+                newest = found.generation > newest.generation ? found : newest;
             }
         }
         return newest;
+    }
+
+    /** Returns whether the last write skipped the third slot, as older versions do. A crash can have the same effect. */
+    static boolean wasLastWrittenByOlderVersion(Disk disk, Path directory) throws IOException {
+        long newest = read(disk, directory).generation;
+        if (newest == 0) {
+            return false;
+        }
+        try (DiskFile file = disk.open(directory.resolve(NAME), Disk.Mode.READ)) {
+            return readSlot(file, SPARE_POSITION).generation < newest;
+        }
+    }
+
+    private static StartHistory readSlot(DiskFile file, int position) throws IOException {
+        ByteBuffer bytes = ByteBuffer.allocate(SLOT_BYTES);
+        return file.read(bytes, position) == SLOT_BYTES ? decode(bytes.flip()) : EMPTY;
     }
 
     /** Writes this to a directory, durably. */

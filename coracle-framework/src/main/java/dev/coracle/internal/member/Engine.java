@@ -14,6 +14,7 @@ import dev.coracle.internal.backup.SnapshotTaker;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.directory.ShapeFile;
 import dev.coracle.internal.directory.Stores;
 import dev.coracle.internal.identity.CopyCheck;
 import dev.coracle.internal.identity.FounderCheck;
@@ -131,6 +132,7 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
             ClusterFile file = new DirectorySetup(
                             settings, world, resources.worker, resources.directory, resources.lifecycle.stopped())
                     .prepare(deadlineNanos);
+            new ShapeFile(world.disk(), resources.directory).check(settings);
             RandomSource backoff = new SplittableRandom(world.random().nextLong())::nextInt;
             long startNonce = world.random().nextLong();
             Engine<C, R, S> engine = new Engine<>(settings, world, resources, file, certificate);

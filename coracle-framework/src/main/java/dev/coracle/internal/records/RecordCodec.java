@@ -23,10 +23,17 @@ import java.util.Objects;
  *   <tr><td>{@code BigDecimal}</td><td>the unscaled {@code BigInteger}, and the scale as an integer</td></tr>
  *   <tr><td>{@code Instant}, {@code Duration}</td><td>size 0, and the integers of seconds and nanoseconds</td></tr>
  *   <tr><td>{@code LocalDate}</td><td>size 0, and the integer of days since 1970-01-01</td></tr>
+ *   <tr><td>{@code LocalTime}</td><td>size 0, and the integer of nanoseconds since midnight</td></tr>
+ *   <tr><td>{@code ZoneOffset}</td><td>size 0, and the integer of seconds</td></tr>
+ *   <tr><td>{@code LocalDateTime}, {@code OffsetTime}, {@code OffsetDateTime}, {@code ZonedDateTime}</td>
+ *       <td>size 0, and those that it has of the integers of date, time and offset, and the {@code ZoneId}</td></tr>
+ *   <tr><td>{@code Year}, {@code YearMonth}, {@code MonthDay}, {@code Period}</td>
+ *       <td>size 0, and those that it has of the integers of years, months and days</td></tr>
+ *   <tr><td>{@code ZoneId}, {@code Currency}, {@code URI}</td><td>id, code or text as a {@code String}</td></tr>
  *   <tr><td>{@code UUID}</td><td>size 0, and two times 64 bits</td></tr>
- *   <tr><td>{@code List}</td><td>size, and the elements</td></tr>
- *   <tr><td>{@code Set}</td><td>size, and the elements sorted by their unsigned bytes</td></tr>
- *   <tr><td>{@code Map}</td><td>as a set of entries, each a key and a value</td></tr>
+ *   <tr><td>{@code List}, other arrays</td><td>size, and the elements</td></tr>
+ *   <tr><td>any {@code Set}</td><td>size, and the elements sorted by their unsigned bytes</td></tr>
+ *   <tr><td>any {@code Map}</td><td>as a set of entries, each a key and a value</td></tr>
  *   <tr><td>{@code Optional}</td><td>as a list of at most one element</td></tr>
  *   <tr><td>an enum</td><td>the name of the constant as a {@code String}</td></tr>
  *   <tr><td>a record</td><td>size, and that many components; the rest have their default values</td></tr>
@@ -41,11 +48,15 @@ public final class RecordCodec<T> implements Codec<T> {
     private final ValueType values;
 
     public RecordCodec(Class<T> type) {
-        if (!type.isRecord() && !(type.isInterface() && type.isSealed())) {
+        if (!JavaType.isComposite(type)) {
             throw new IllegalArgumentException(type.getTypeName() + ": it must be a record or a sealed interface");
         }
         this.type = type;
-        this.values = new ValueTypes().of(type, type.getSimpleName());
+        this.values = new ValueTypes().of(JavaType.of(type), type.getSimpleName());
+    }
+
+    Class<T> type() {
+        return type;
     }
 
     @Override

@@ -41,6 +41,7 @@ final class RecordType extends ValueType.Reference {
             }
             Constructor<?> canonical = accessible(type.getDeclaredConstructor(parameters));
             constructor = LOOKUP.unreflectConstructor(canonical)
+                    .asFixedArity()
                     .asSpreader(Object[].class, components.length)
                     .asType(CALL);
         } catch (NoSuchMethodException | IllegalAccessException e) {
@@ -60,9 +61,9 @@ final class RecordType extends ValueType.Reference {
     }
 
     /** Resolves the component types, which may refer back to this one. */
-    void resolve(ValueTypes resolver) {
+    void resolve(JavaType generic, ValueTypes resolver) {
         for (int i = 0; i < types.length; i++) {
-            types[i] = resolver.of(components[i].getGenericType(), name(i));
+            types[i] = resolver.of(generic.resolve(components[i].getGenericType()), name(i));
         }
     }
 

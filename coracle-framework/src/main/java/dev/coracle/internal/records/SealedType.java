@@ -19,24 +19,12 @@ final class SealedType extends ValueType.Reference {
     }
 
     /** Resolves the permitted types, which may refer back to this one. */
-    void resolve(ValueTypes types) {
-        permit(type, types);
-    }
-
-    private void permit(Class<?> parent, ValueTypes types) {
-        for (Class<?> subtype : parent.getPermittedSubclasses()) {
-            if (subtype.isInterface() && subtype.isSealed()) {
-                permit(subtype, types);
-                continue;
-            }
-            String name = subtype.getSimpleName();
-            if (!subtype.isRecord() && !subtype.isEnum()) {
-                throw new IllegalArgumentException(parent.getSimpleName() + ": it permits " + subtype.getTypeName()
-                        + ", which must be a record, an enum or a sealed interface");
-            }
+    void resolve(JavaType generic, ValueTypes types) {
+        for (JavaType subtype : generic.permitted()) {
+            String name = subtype.raw().getSimpleName();
             Permitted permitted = new Permitted(name, types.of(subtype, name));
             // Several interfaces may permit the same type.
-            boolean first = byClass.putIfAbsent(subtype, permitted) == null;
+            boolean first = byClass.putIfAbsent(subtype.raw(), permitted) == null;
             if (first && byName.put(name, permitted) != null) {
                 throw new IllegalArgumentException(type.getSimpleName() + ": it permits two types with the name " + name
                         + ", which identifies them in the encoding: rename one");

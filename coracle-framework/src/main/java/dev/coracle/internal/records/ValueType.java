@@ -15,7 +15,7 @@ abstract class ValueType {
     /** The value of a component that is missing from the input, such as one added after the input was written. */
     abstract @Nullable Object defaultValue();
 
-    final boolean isDefault(@Nullable Object value) {
+    boolean isDefault(@Nullable Object value) {
         return Objects.equals(defaultValue(), value);
     }
 

@@ -1,125 +1,34 @@
 package dev.coracle.internal.records;
 
-import java.lang.reflect.ParameterizedType;
-import java.lang.reflect.Type;
-import java.lang.reflect.WildcardType;
-import java.math.BigDecimal;
-import java.math.BigInteger;
-import java.time.Duration;
-import java.time.Instant;
-import java.time.LocalDate;
+import java.lang.reflect.Array;
 import java.util.AbstractMap.SimpleImmutableEntry;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
-import java.util.UUID;
-import java.util.function.BiConsumer;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Resolves Java types to their encodings, once per class. */
+/** Resolves Java types to their encodings, once per type. */
 final class ValueTypes {
-    private static final String ALLOWED = "a primitive type or its box, String, byte[], BigDecimal, BigInteger,"
-            + " Instant, Duration, LocalDate, UUID, an enum, a record, a sealed interface that permits records and"
-            + " enums, or a List, Set, Map or Optional of these";
-
-    private static final Map<Class<?>, ValueType> JDK_TYPES = new HashMap<>();
-
-    static {
-        number(byte.class, Byte.class, (byte) 0, (out, value) -> out.number(value), in ->
-                (byte) in.number(Byte.MIN_VALUE, Byte.MAX_VALUE));
-        number(short.class, Short.class, (short) 0, (out, value) -> out.number(value), in ->
-                (short) in.number(Short.MIN_VALUE, Short.MAX_VALUE));
-        number(int.class, Integer.class, 0, (out, value) -> out.number(value), in ->
-                (int) in.number(Integer.MIN_VALUE, Integer.MAX_VALUE));
-        number(long.class, Long.class, 0L, ValueWriter::number, in -> in.number(Long.MIN_VALUE, Long.MAX_VALUE));
-        number(char.class, Character.class, '\0', (out, value) -> out.number(value), in ->
-                (char) in.number(Character.MIN_VALUE, Character.MAX_VALUE));
-        number(
-                boolean.class,
-                Boolean.class,
-                false,
-                (out, value) -> out.number(value ? 1 : 0),
-                in -> in.number(0, 1) == 1);
-        // All NaNs are equal, so they share one encoding.
-        number(float.class, Float.class, 0f, (out, value) -> out.int64(Double.doubleToLongBits(value)), in -> {
-            double value = Double.longBitsToDouble(in.int64());
-            require(Double.compare((float) value, value) == 0, value + " does not fit a float");
-            return (float) value;
-        });
-        number(
-                double.class,
-                Double.class,
-                0d,
-                (out, value) -> out.int64(Double.doubleToLongBits(value)),
-                in -> Double.longBitsToDouble(in.int64()));
-
-        JDK_TYPES.put(String.class, new ValueType.Sized<>(ValueWriter::text, (size, in) -> in.text(size)));
-        JDK_TYPES.put(byte[].class, new ValueType.Sized<>(ValueWriter::bytes, (size, in) -> in.raw(size)));
-        JDK_TYPES.put(
-                BigInteger.class,
-                new ValueType.Sized<BigInteger>(
-                        (out, value) -> out.bytes(value.toByteArray()), (size, in) -> new BigInteger(in.raw(size))));
-        JDK_TYPES.put(
-                BigDecimal.class,
-                new ValueType.Sized<BigDecimal>(
-                        (out, value) -> {
-                            out.bytes(value.unscaledValue().toByteArray());
-                            out.number(value.scale());
-                        },
-                        (size, in) -> new BigDecimal(
-                                new BigInteger(in.raw(size)), (int) in.number(Integer.MIN_VALUE, Integer.MAX_VALUE))));
-        JDK_TYPES.put(
-                Instant.class,
-                ValueType.Sized.<Instant>fixed(
-                        (out, value) -> {
-                            out.number(value.getEpochSecond());
-                            out.number(value.getNano());
-                        },
-                        in -> Instant.ofEpochSecond(in.number(Long.MIN_VALUE, Long.MAX_VALUE), nanos(in))));
-        JDK_TYPES.put(
-                Duration.class,
-                ValueType.Sized.<Duration>fixed(
-                        (out, value) -> {
-                            out.number(value.getSeconds());
-                            out.number(value.getNano());
-                        },
-                        in -> Duration.ofSeconds(in.number(Long.MIN_VALUE, Long.MAX_VALUE), nanos(in))));
-        JDK_TYPES.put(
-                LocalDate.class,
-                ValueType.Sized.<LocalDate>fixed(
-                        (out, value) -> out.number(value.toEpochDay()),
-                        in -> LocalDate.ofEpochDay(in.number(Long.MIN_VALUE, Long.MAX_VALUE))));
-        JDK_TYPES.put(
-                UUID.class,
-                ValueType.Sized.<UUID>fixed(
-                        (out, value) -> {
-                            out.int64(value.getMostSignificantBits());
-                            out.int64(value.getLeastSignificantBits());
-                        },
-                        in -> new UUID(in.int64(), in.int64())));
-    }
+    private static final String ALLOWED = "a primitive type or its box, String, BigDecimal, BigInteger, UUID, URI,"
+            + " Currency, a value of java.time, an enum, a record, a sealed interface that permits records and enums,"
+            + " or an array, List, Set, SortedSet, Map, SortedMap or Optional of these."
+            + " A generic record must be a component, with its type arguments";
 
     /** Records, sealed interfaces and enums. Each is added before its parts, so that recursive types resolve. */
-    private final Map<Class<?>, ValueType> resolved = new HashMap<>();
-
-    private static <T> void number(
-            Class<T> primitive,
-            Class<T> box,
-            T initial,
-            BiConsumer<ValueWriter, T> writer,
-            Function<ValueReader, T> reader) {
-        JDK_TYPES.put(primitive, new ValueType.Primitive<>(initial, writer, reader));
-        JDK_TYPES.put(box, ValueType.Sized.fixed(writer, reader));
-    }
-
-    private static long nanos(ValueReader in) {
-        return in.number(0, 999_999_999);
-    }
+    private final Map<JavaType, ValueType> resolved = new HashMap<>();
 
     /**
      * Resolves the type of a component, element or top-level value.
@@ -127,59 +36,74 @@ final class ValueTypes {
      * @param where its name in error messages
      * @throws IllegalArgumentException if the type is not supported
      */
-    ValueType of(Type type, String where) {
-        if (type instanceof Class<?> known) {
-            return of(known, where);
-        }
-        if (type instanceof WildcardType wildcard) {
-            return of(wildcard.getUpperBounds()[0], where);
-        }
-        if (type instanceof ParameterizedType generic) {
-            Type[] arguments = generic.getActualTypeArguments();
-            if (generic.getRawType() == List.class) {
-                return list(of(arguments[0], where));
-            }
-            if (generic.getRawType() == Set.class) {
-                return set(of(arguments[0], where));
-            }
-            if (generic.getRawType() == Map.class) {
-                return map(of(arguments[0], where), of(arguments[1], where));
-            }
-            if (generic.getRawType() == Optional.class) {
-                return optional(of(arguments[0], where));
-            }
-            return of(generic.getRawType(), where);
-        }
-        throw unsupported(type, where);
-    }
-
-    private ValueType of(Class<?> type, String where) {
-        ValueType known = JDK_TYPES.getOrDefault(type, resolved.get(type));
+    ValueType of(JavaType type, String where) {
+        Class<?> raw = type.raw();
+        ValueType known = resolved.getOrDefault(type, JdkTypes.of(raw));
         if (known != null) {
             return known;
         }
-        if (type.isEnum()) {
-            ValueType constants = new EnumType(type);
+        if (raw.isEnum()) {
+            ValueType constants = new EnumType(raw);
             resolved.put(type, constants);
             return constants;
         }
-        if (type.isRecord()) {
-            RecordType components = new RecordType(type);
+        if (raw.isRecord()) {
+            RecordType components = new RecordType(raw);
             resolved.put(type, components);
-            components.resolve(this);
+            components.resolve(type, this);
             return components;
         }
-        if (type.isInterface() && type.isSealed()) {
-            SealedType permitted = new SealedType(type);
+        if (JavaType.isComposite(raw)) {
+            SealedType permitted = new SealedType(raw);
             resolved.put(type, permitted);
-            permitted.resolve(this);
+            permitted.resolve(type, this);
             return permitted;
+        }
+        if (type.arguments().isEmpty()) {
+            throw unsupported(type, where);
+        }
+        return container(type, where);
+    }
+
+    private ValueType container(JavaType type, String where) {
+        Class<?> raw = type.raw();
+        JavaType first = type.arguments().get(0);
+        if (raw.isArray()) {
+            return array(first.raw(), of(first, where));
+        }
+        if (raw == List.class) {
+            return list(of(first, where));
+        }
+        if (raw == Optional.class) {
+            return optional(of(first, where));
+        }
+        if (raw == Set.class) {
+            return set(of(first, where), LinkedHashSet::new);
+        }
+        if (raw == Map.class) {
+            return map(of(first, where), of(type.arguments().get(1), where), LinkedHashMap::new);
+        }
+        if (raw == SortedSet.class || raw == NavigableSet.class || raw == TreeSet.class) {
+            return new SortedType(set(comparable(first, where), TreeSet::new));
+        }
+        if (raw == SortedMap.class || raw == NavigableMap.class || raw == TreeMap.class) {
+            return new SortedType(
+                    map(comparable(first, where), of(type.arguments().get(1), where), TreeMap::new));
         }
         throw unsupported(type, where);
     }
 
-    private static IllegalArgumentException unsupported(Type type, String where) {
-        return new IllegalArgumentException(where + ": " + type.getTypeName() + " cannot be encoded; use " + ALLOWED);
+    private ValueType comparable(JavaType key, String where) {
+        ValueType keys = of(key, where);
+        require(
+                Comparable.class.isAssignableFrom(key.raw()),
+                where + ": " + key.name()
+                        + " must be Comparable, since sorted collections are decoded in natural order");
+        return keys;
+    }
+
+    private static IllegalArgumentException unsupported(JavaType type, String where) {
+        return new IllegalArgumentException(where + ": " + type.name() + " cannot be encoded; use " + ALLOWED);
     }
 
     static void require(boolean condition, String rule) {
@@ -193,9 +117,32 @@ final class ValueTypes {
                 List::toArray, (each, out) -> element.write(each, out), element::read, elements -> elements, false);
     }
 
-    private static ValueType set(ValueType element) {
+    private static ValueType array(Class<?> elementClass, ValueType element) {
+        return new ValueType.Sized<Object>(
+                (out, array) -> {
+                    int length = Array.getLength(array);
+                    out.size(length);
+                    for (int i = 0; i < length; i++) {
+                        element.write(Array.get(array, i), out);
+                    }
+                },
+                (size, in) -> {
+                    // The array is allocated last, since the size is untrusted.
+                    List<@Nullable Object> all = new ArrayList<>();
+                    for (int i = 0; i < size; i++) {
+                        all.add(element.read(in));
+                    }
+                    Object array = Array.newInstance(elementClass, size);
+                    for (int i = 0; i < size; i++) {
+                        Array.set(array, i, all.get(i));
+                    }
+                    return array;
+                });
+    }
+
+    private static ValueType set(ValueType element, Function<List<@Nullable Object>, Set<?>> collector) {
         return new ContainerType<Set<?>>(
-                Set::toArray, (each, out) -> element.write(each, out), element::read, LinkedHashSet::new, true);
+                Set::toArray, (each, out) -> element.write(each, out), element::read, collector, true);
     }
 
     private static ValueType optional(ValueType element) {
@@ -210,7 +157,8 @@ final class ValueTypes {
                 false);
     }
 
-    private static ValueType map(ValueType key, ValueType value) {
+    private static ValueType map(
+            ValueType key, ValueType value, Supplier<Map<@Nullable Object, @Nullable Object>> empty) {
         return new ContainerType<Map<?, ?>>(
                 map -> map.entrySet().toArray(),
                 (each, out) -> {
@@ -220,7 +168,7 @@ final class ValueTypes {
                 },
                 in -> new SimpleImmutableEntry<>(key.read(in), value.read(in)),
                 entries -> {
-                    Map<@Nullable Object, @Nullable Object> map = new LinkedHashMap<>();
+                    Map<@Nullable Object, @Nullable Object> map = empty.get();
                     for (Object each : entries) {
                         Map.Entry<?, ?> entry = (Map.Entry<?, ?>) each;
                         map.put(entry.getKey(), entry.getValue());

@@ -51,6 +51,12 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
     public final Codec<C> commands;
     public final Codec<R> results;
 
+    /** The codec of the machine's snapshots; null if it is unknown. */
+    public @Nullable Codec<?> stateCodec;
+
+    /** The id of a shape that is adopted despite forbidden changes. */
+    public @Nullable String acceptCodecShape;
+
     /** Maps a {@code RaftBuilder} method name to the setting's name in error messages. */
     public UnaryOperator<String> names = UnaryOperator.identity();
 

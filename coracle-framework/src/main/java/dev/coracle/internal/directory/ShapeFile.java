@@ -1,0 +1,117 @@
+package dev.coracle.internal.directory;
+
+import dev.coracle.StartException;
+import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.records.Shape;
+import dev.coracle.internal.records.ShapeChanges;
+import dev.coracle.internal.settings.Settings;
+import dev.coracle.node.Disk;
+import dev.coracle.node.DiskFile;
+import dev.coracle.node.StorageException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The file {@code shape}: the {@link Shape} with which a directory was last started. It only guards against mistakes, so
+ * a member also starts if the file is damaged or cannot be written.
+ */
+public final class ShapeFile {
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+
+    /** Far more than any application's types need. */
+    private static final int MAX_BYTES = 16 << 20;
+
+    private final Disk disk;
+    private final DataDirectory directory;
+    private final Path path;
+
+    public ShapeFile(Disk disk, DataDirectory directory) {
+        this.disk = disk;
+        this.directory = directory;
+        this.path = directory.path().resolve("shape");
+    }
+
+    /** Refuses codecs that would misread the directory, and otherwise stores their shape. Precedes the start's record. */
+    public void check(Settings<?, ?, ?> settings) throws StartException, StorageException {
+        if (settings.inMemory) {
+            return;
+        }
+        Shape shape = Shape.of(settings.commands, settings.results, settings.stateCodec);
+        try {
+            Shape stored = disk.exists(path) ? read() : new Shape(List.of(), List.of());
+            if (shape.equals(stored)) {
+                return;
+            }
+            if (stored != null && directory.holdsAnyLog()) {
+                requireCompatible(stored, shape, settings);
+            }
+        } catch (IOException e) {
+            throw ClusterFile.ioFailure("read", path, e);
+        }
+        write(shape);
+    }
+
+    private void requireCompatible(Shape stored, Shape shape, Settings<?, ?, ?> settings)
+            throws StartException, IOException {
+        List<ShapeChanges.Change> changes = ShapeChanges.forbidden(stored, shape);
+        if (changes.isEmpty()) {
+            return;
+        }
+        String text = changes.stream().map(ShapeChanges.Change::text).collect(Collectors.joining("; "));
+        String setting = settings.name("acceptCodecShape");
+        if (shape.id().equals(settings.acceptCodecShape)) {
+            LOG.warn("{} accepts these changes, and can be removed now: {}", setting, text);
+        } else if (changes.stream().noneMatch(ShapeChanges.Change::moved)
+                && StartHistory.wasLastWrittenByOlderVersion(disk, directory.path())) {
+            // An unrecorded rollback and a different addition look like a changed type.
+            LOG.warn(
+                    "{} may be outdated, since an older Coracle ran here, so these changes are accepted: {}",
+                    path,
+                    text);
+        } else {
+            throw new StartException(
+                    StartException.Kind.CONTRADICTION,
+                    "the types of Codec.records have changed, so that the data in " + directory.path()
+                            + " would be misread: " + text + ". Undo this, and add new components only at the end of a"
+                            + " record. If no log, snapshot or other member has a value that is affected, start once with "
+                            + setting + " set to " + shape.id());
+        }
+    }
+
+    private @Nullable Shape read() throws IOException {
+        try (DiskFile file = disk.open(path, Disk.Mode.READ)) {
+            ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(file.size(), MAX_BYTES));
+            file.read(bytes, 0);
+            return Shape.decode(bytes.array());
+        } catch (IllegalArgumentException e) {
+            LOG.warn(
+                    "{} is unreadable, so this start does not check the types of Codec.records: {}",
+                    path,
+                    e.getMessage());
+            return null;
+        }
+    }
+
+    private void write(Shape shape) {
+        Path temporary = path.resolveSibling("shape.tmp");
+        try {
+            try (DiskFile file = disk.open(temporary, Disk.Mode.CREATE_OR_TRUNCATE)) {
+                file.write(ByteBuffer.wrap(shape.encode()), 0);
+                file.sync();
+            }
+            disk.rename(temporary, path);
+            disk.syncDirectory(directory.path());
+        } catch (IOException e) {
+            LOG.warn(
+                    "{} cannot be written, so the next start may miss a change of record types: {}",
+                    path,
+                    e.toString());
+        }
+    }
+}

@@ -1,0 +1,40 @@
+package dev.coracle.internal.records;
+
+import dev.coracle.Codec;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The implementation of {@link Codec#list}. */
+public final class ListCodec<T extends @Nullable Object> implements Codec<List<T>> {
+    private final Codec<T> element;
+
+    /** The same codec, reporting every decoding failure as an {@link IllegalArgumentException}. */
+    private final Codec<T> guarded;
+
+    public ListCodec(Codec<T> element) {
+        this.element = element;
+        this.guarded = Codec.of(element::encode, element::decode);
+    }
+
+    Codec<T> element() {
+        return element;
+    }
+
+    @Override
+    public byte[] encode(List<T> values) {
+        ValueWriter out = new ValueWriter();
+        values.forEach(value -> out.bytes(element.encode(value)));
+        return out.toByteArray();
+    }
+
+    @Override
+    public List<T> decode(byte[] bytes) {
+        ValueReader in = new ValueReader(bytes);
+        List<T> values = new ArrayList<>();
+        while (!in.atEnd()) {
+            values.add(guarded.decode(in.bytes()));
+        }
+        return values;
+    }
+}

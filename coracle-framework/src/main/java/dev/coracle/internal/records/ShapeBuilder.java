@@ -1,0 +1,109 @@
+package dev.coracle.internal.records;
+
+import dev.coracle.Codec;
+import java.lang.reflect.RecordComponent;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Derives a {@link Shape} from codecs. Kinds are stored, so their spelling must not change. */
+final class ShapeBuilder {
+    private static final int NO_RECORDS = -1;
+
+    private final List<Shape.Part> codecs = new ArrayList<>();
+    private final List<Shape.Type> types = new ArrayList<>();
+    private final Map<JavaType, Integer> indexes = new HashMap<>();
+
+    ShapeBuilder add(String role, @Nullable Codec<?> codec) {
+        int type = describe(codec);
+        if (type != NO_RECORDS) {
+            codecs.add(new Shape.Part(role, type));
+        }
+        return this;
+    }
+
+    Shape build() {
+        return new Shape(codecs, types);
+    }
+
+    private int describe(@Nullable Codec<?> codec) {
+        if (codec instanceof RecordCodec<?> records) {
+            return indexOf(JavaType.of(records.type()));
+        }
+        if (codec instanceof NullableCodec<?> nullable) {
+            return wrap("Codec.nullable", describe(nullable.values()));
+        }
+        if (codec instanceof ListCodec<?> list) {
+            return wrap("Codec.list", describe(list.element()));
+        }
+        return NO_RECORDS;
+    }
+
+    private int wrap(String kind, int inner) {
+        if (inner == NO_RECORDS) {
+            return NO_RECORDS;
+        }
+        types.add(new Shape.Type(kind, kind, List.of(new Shape.Part("", inner))));
+        return types.size() - 1;
+    }
+
+    private int indexOf(JavaType type) {
+        int index = types.size();
+        Integer known = indexes.putIfAbsent(type, index);
+        if (known != null) {
+            return known;
+        }
+        // Takes its place before its parts, which may refer back to it.
+        Shape.Type bare = new Shape.Type(kind(type.raw()), type.raw().getSimpleName(), List.of());
+        types.add(bare);
+        types.set(index, new Shape.Type(bare.kind(), bare.name(), parts(type, index)));
+        return index;
+    }
+
+    private List<Shape.Part> parts(JavaType type, int index) {
+        Class<?> raw = type.raw();
+        List<Shape.Part> parts = new ArrayList<>();
+        if (raw.isRecord()) {
+            for (RecordComponent component : raw.getRecordComponents()) {
+                parts.add(new Shape.Part(component.getName(), indexOf(type.resolve(component.getGenericType()))));
+            }
+        } else if (raw.isEnum()) {
+            Arrays.stream(raw.getEnumConstants())
+                    .forEach(constant -> parts.add(new Shape.Part(((Enum<?>) constant).name(), index)));
+        } else if (JavaType.isComposite(raw)) {
+            // Reflection does not specify the order of permitted types.
+            type.permitted().stream()
+                    .distinct()
+                    .sorted(Comparator.comparing(each -> each.raw().getSimpleName()))
+                    .forEachOrdered(each -> parts.add(new Shape.Part(each.raw().getSimpleName(), indexOf(each))));
+        } else {
+            type.arguments().forEach(element -> parts.add(new Shape.Part("", indexOf(element))));
+        }
+        return parts;
+    }
+
+    private static String kind(Class<?> type) {
+        if (JavaType.isComposite(type)) {
+            return type.isRecord() ? Shape.RECORD : Shape.SEALED;
+        }
+        if (type.isEnum()) {
+            return Shape.ENUM;
+        }
+        if (type.isArray() && type != byte[].class) {
+            return "array";
+        }
+        return switch (type.getSimpleName()) {
+            case "byte", "short", "int" -> "long";
+            case "Byte", "Short", "Integer" -> "Long";
+            case "float" -> "double";
+            case "Float" -> "Double";
+            case "SortedSet", "NavigableSet", "TreeSet" -> "Set";
+            case "SortedMap", "NavigableMap", "TreeMap" -> "Map";
+            default -> type.getSimpleName();
+        };
+    }
+}

@@ -1,0 +1,107 @@
+package dev.coracle.internal.records;
+
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Finds the forbidden changes between two shapes. The reverse of an allowed change passes too, since it may be a
+ * rollback: if a stored value uses what was taken back, decoding it fails rather than misreads it.
+ */
+public final class ShapeChanges {
+    /**
+     * A forbidden change.
+     *
+     * @param moved whether a component has another position
+     */
+    public record Change(String text, boolean moved) {}
+
+    private final Shape before;
+    private final Shape after;
+    private final Set<List<Integer>> compared = new HashSet<>();
+    private final List<Change> changes = new ArrayList<>();
+
+    private ShapeChanges(Shape before, Shape after) {
+        this.before = before;
+        this.after = after;
+    }
+
+    public static List<Change> forbidden(Shape before, Shape after) {
+        ShapeChanges search = new ShapeChanges(before, after);
+        search.compareByName(before.codecs(), after.codecs());
+        return search.changes.stream().distinct().toList();
+    }
+
+    private void compareByName(List<Shape.Part> oldParts, List<Shape.Part> newParts) {
+        List<String> oldNames = names(oldParts);
+        for (Shape.Part part : newParts) {
+            int position = oldNames.indexOf(part.name());
+            if (position >= 0) {
+                compare(part.name(), oldParts.get(position), part);
+            }
+        }
+    }
+
+    private void compare(String where, Shape.Part oldPart, Shape.Part newPart) {
+        Shape.Type old = before.types().get(oldPart.type());
+        Shape.Type now = after.types().get(newPart.type());
+        if (!old.kind().equals(now.kind())) {
+            changes.add(new Change(where + " changed from " + text(old) + " to " + text(now), false));
+        } else if (now.kind().equals(Shape.RECORD)) {
+            if (compared.add(List.of(oldPart.type(), newPart.type()))) {
+                compareComponents(old, now);
+            }
+        } else if (now.kind().equals(Shape.SEALED) || now.kind().equals(Shape.ENUM)) {
+            if (compared.add(List.of(oldPart.type(), newPart.type()))) {
+                compareAlternatives(where, old, now);
+            }
+        } else {
+            for (int i = 0; i < Math.min(old.parts().size(), now.parts().size()); i++) {
+                compare(where, old.parts().get(i), now.parts().get(i));
+            }
+        }
+    }
+
+    private void compareComponents(Shape.Type old, Shape.Type now) {
+        List<String> oldNames = names(old.parts());
+        for (int i = 0; i < now.parts().size(); i++) {
+            Shape.Part part = now.parts().get(i);
+            String where = now.name() + "." + part.name();
+            int position = oldNames.indexOf(part.name());
+            if (position >= 0 && position != i) {
+                changes.add(new Change(where + " moved from position " + (position + 1) + " to " + (i + 1), true));
+            } else if (i < oldNames.size()) {
+                compare(where, old.parts().get(i), part);
+            }
+        }
+    }
+
+    /** An upgrade only adds names and a rollback only removes them. Both at once are a rename, or another type. */
+    private void compareAlternatives(String where, Shape.Type old, Shape.Type now) {
+        List<String> lost = namesOnlyIn(old, now);
+        List<String> gained = namesOnlyIn(now, old);
+        if (!lost.isEmpty() && !gained.isEmpty()) {
+            changes.add(new Change(where + ": " + text(now) + " has " + gained + " in place of " + lost, false));
+        }
+        compareByName(old.parts(), now.parts());
+    }
+
+    private static List<String> namesOnlyIn(Shape.Type type, Shape.Type other) {
+        List<String> names = new ArrayList<>(names(type.parts()));
+        names.removeAll(names(other.parts()));
+        return names;
+    }
+
+    private static List<String> names(List<Shape.Part> parts) {
+        return parts.stream().map(Shape.Part::name).toList();
+    }
+
+    private static String text(Shape.Type type) {
+        return switch (type.kind()) {
+            case Shape.RECORD, Shape.ENUM -> type.kind() + " " + type.name();
+            case Shape.SEALED -> "sealed interface " + type.name();
+            default -> type.name();
+        };
+    }
+}

@@ -1,0 +1,48 @@
+package dev.coracle.internal.records;
+
+import java.util.Comparator;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import org.jspecify.annotations.Nullable;
+
+/** A sorted set or map, encoded like an unsorted one. A comparator is refused, since decoding would lose it. */
+final class SortedType extends ValueType {
+    private final ValueType container;
+
+    SortedType(ValueType container) {
+        this.container = container;
+    }
+
+    @Override
+    void write(@Nullable Object value, ValueWriter out) {
+        ValueTypes.require(
+                hasNaturalOrder(value), "its comparator cannot be encoded; use the natural order, or a List");
+        container.write(value, out);
+    }
+
+    @Override
+    @Nullable
+    Object read(ValueReader in) {
+        return container.read(in);
+    }
+
+    @Override
+    @Nullable
+    Object defaultValue() {
+        return container.defaultValue();
+    }
+
+    @Override
+    boolean isDefault(@Nullable Object value) {
+        return hasNaturalOrder(value) && super.isDefault(value);
+    }
+
+    private static boolean hasNaturalOrder(@Nullable Object value) {
+        if (value == null) {
+            return true;
+        }
+        Object comparator =
+                value instanceof SortedSet<?> set ? set.comparator() : ((SortedMap<?, ?>) value).comparator();
+        return comparator == null || comparator.equals(Comparator.naturalOrder());
+    }
+}
