@@ -3,6 +3,7 @@ package dev.coracle.spring;
 import dev.coracle.Codec;
 import dev.coracle.StateMachine;
 import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.ResolvableType;
 import org.springframework.util.ClassUtils;
@@ -61,6 +62,11 @@ final class Codecs {
     /** For clients, which learn from the members whether results are wrapped. */
     Codec<Object> plainResults() {
         return find(1, "results", false);
+    }
+
+    /** The bean that tells which version can decode a command. */
+    ObjectProvider<CommandVersions<Object>> versions() {
+        return beans.getBeanProvider(ResolvableType.forClassWithGenerics(CommandVersions.class, types.getGeneric(0)));
     }
 
     /**

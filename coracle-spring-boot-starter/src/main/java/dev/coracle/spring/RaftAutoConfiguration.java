@@ -5,6 +5,7 @@ import dev.coracle.RaftBuilder;
 import dev.coracle.RaftListener;
 import dev.coracle.StartException;
 import dev.coracle.StateMachine;
+import dev.coracle.TlsManagers;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.StorageObserver;
 import org.springframework.beans.factory.ObjectProvider;
@@ -54,8 +55,10 @@ public class RaftAutoConfiguration {
                     Raft.builder((StateMachine<Object, Object>) machine, codecs.commands(), codecs.results());
             properties.applyTo(builder);
             if (properties.ssl() != null && properties.ssl().bundle() != null) {
-                Tls.apply(properties.ssl().bundle(), bundles.getObject(), builder);
+                TlsManagers tls = Tls.of(properties.ssl().bundle(), bundles.getObject());
+                builder.tls(tls.server(), tls.channel());
             }
+            codecs.versions().ifAvailable(versions -> builder.commandVersion(versions::neededBy));
             observer.ifUnique(builder::storageObserver);
             listeners.forMember().forEach(builder::listener);
             customizers

@@ -12,6 +12,7 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Condition;
 import org.springframework.context.annotation.ConditionContext;
@@ -49,7 +50,14 @@ class RaftClientAutoConfiguration implements DisposableBean {
                 beans, type, target.toString(), "declare it with type arguments, such as RaftClient<Long, Long>");
         RaftClient.Builder<Object, Object> builder = RaftClient.builder(codecs.commands(), codecs.plainResults());
         properties.applyTo(builder);
-        return clients.computeIfAbsent(type.toString(), key -> builder.open());
+        codecs.versions().ifAvailable(versions -> builder.commandVersion(versions::neededBy));
+        return clients.computeIfAbsent(type.toString(), key -> {
+            if (properties.ssl() != null && properties.ssl().bundle() != null) {
+                builder.tls(Tls.of(properties.ssl().bundle(), beans.getBean(SslBundles.class))
+                        .channel());
+            }
+            return builder.open();
+        });
     }
 
     @Override

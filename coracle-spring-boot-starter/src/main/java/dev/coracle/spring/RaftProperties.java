@@ -54,6 +54,7 @@ import org.springframework.util.unit.DataSize;
  * @param daemonThreads Whether the process may end while the member runs. Default true; false keeps an application alive that
  *     has no web server.
  * @param olderMembers Whether members of a version before client sessions may take part, during an upgrade.
+ * @param applicationVersion Version of the application, raised with each release that adds or changes commands. Default 0.
  * @param certificateRoles Whether others may do only what their certificates say: as members, clients or administrators.
  * @param ssl How the members encrypt what they send to each other. Without it, they do not.
  * @param client A client for an application that is not a member.
@@ -91,6 +92,7 @@ record RaftProperties(
         @Nullable DataSize maxPendingBytes,
         @DefaultValue("true") boolean daemonThreads,
         @DefaultValue("false") boolean olderMembers,
+        @Nullable Integer applicationVersion,
         @DefaultValue("false") boolean certificateRoles,
         @Nullable Ssl ssl,
         @Nullable Client client) {
@@ -139,6 +141,7 @@ record RaftProperties(
         applyMode(builder);
         set(replaces, builder::replaces);
         set(ignoreCluster, builder::ignoreCluster);
+        set(applicationVersion, builder::applicationVersion);
         set(clusterName, builder::clusterName);
         set(dialect, builder::dialect);
         set(priority, builder::priority);

@@ -1,39 +1,41 @@
 package dev.coracle.spring;
 
-import dev.coracle.RaftBuilder;
-import io.grpc.TlsChannelCredentials;
-import io.grpc.TlsServerCredentials;
+import dev.coracle.TlsManagers;
+import java.util.function.Consumer;
 import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.boot.ssl.SslManagerBundle;
+import org.springframework.util.ClassUtils;
 
-/** Has members prove to each other who they are with the certificates of an SSL bundle. */
+/** Mutual TLS with the certificates of an SSL bundle. */
 final class Tls {
     private Tls() {}
 
     /**
-     * Hands the certificates of a bundle to a member.
+     * The managers of a bundle, which follow its updates. Spring logs an update that is refused.
      *
      * @throws IllegalArgumentException if the bundle lacks a part. Without a trust store of its own it would let in everybody
      *     with a certificate of one of the authorities that the JVM trusts.
      */
-    static void apply(String name, SslBundles bundles, RaftBuilder<?, ?, ?> builder) {
-        SslBundle bundle = bundles.getBundle(name);
+    static TlsManagers of(String name, SslBundles bundles) {
+        SslManagerBundle first = managers(name, bundles.getBundle(name));
+        TlsManagers tls = TlsManagers.of(first.getKeyManagers(), first.getTrustManagers());
+        // Bundles never change before Spring Boot 3.2.
+        if (ClassUtils.hasMethod(SslBundles.class, "addBundleUpdateHandler", String.class, Consumer.class)) {
+            bundles.addBundleUpdateHandler(name, bundle -> {
+                SslManagerBundle next = managers(name, bundle);
+                tls.update(next.getKeyManagers(), next.getTrustManagers());
+            });
+        }
+        return tls;
+    }
+
+    private static SslManagerBundle managers(String name, SslBundle bundle) {
         if (bundle.getStores().getKeyStore() == null || bundle.getStores().getTrustStore() == null) {
             throw new IllegalArgumentException(
                     "coracle.ssl.bundle: " + name + " must have a key store, with the certificate"
-                            + " of this member, and a trust store, with the authority that signs those of all members");
+                            + " of this application, and a trust store, with the authority that signs those of all members");
         }
-        SslManagerBundle managers = bundle.getManagers();
-        builder.tls(
-                TlsServerCredentials.newBuilder()
-                        .keyManager(managers.getKeyManagers())
-                        .trustManager(managers.getTrustManagers())
-                        .clientAuth(TlsServerCredentials.ClientAuth.REQUIRE)
-                        .build(),
-                TlsChannelCredentials.newBuilder()
-                        .keyManager(managers.getKeyManagers())
-                        .trustManager(managers.getTrustManagers())
-                        .build());
+        return bundle.getManagers();
     }
 }

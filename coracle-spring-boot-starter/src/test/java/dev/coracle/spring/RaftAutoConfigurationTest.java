@@ -17,6 +17,8 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.InputStream;
 import java.lang.reflect.Method;
 import java.nio.file.Path;
+import java.security.KeyStore;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
@@ -34,7 +36,9 @@ import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.ssl.SslAutoConfiguration;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.boot.ssl.SslBundle;
+import org.springframework.boot.ssl.SslBundleRegistry;
 import org.springframework.boot.ssl.SslBundles;
+import org.springframework.boot.ssl.SslStoreBundle;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
@@ -141,6 +145,9 @@ class RaftAutoConfigurationTest {
                 "formatter",
                 "snapshotFormatter",
                 "commandCheck",
+                "commandVersion",
+                "commandLevel",
+                "stateCodec",
                 "callbackExecutor",
                 "storageObserver",
                 "listener",
@@ -367,19 +374,11 @@ class RaftAutoConfigurationTest {
         throw new AssertionError("nothing was refused");
     }
 
-    @Test
-    void membersWithCertificatesOfTheirAuthorityFormACluster(@TempDir Path folder) throws Exception {
-        // A certificate that signs itself is an authority, too.
-        Path keys = folder.resolve("keys.p12");
-        String options = " -genkeypair -alias member -keyalg EC -validity 2 -dname CN=member -ext san=ip:127.0.0.1"
-                + " -storetype PKCS12 -storepass changeit -keystore ";
-        String command = Path.of(System.getProperty("java.home"), "bin", "keytool") + options + keys;
-        Process keytool = new ProcessBuilder(command.split(" "))
-                .redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-                .start();
-        assertThat(keytool.waitFor(60, TimeUnit.SECONDS)).isTrue();
+    record SumClient(RaftClient<Long, Long> client) {}
 
+    @Test
+    void membersAndClientsUseTheirBundleAndItsUpdates(@TempDir Path folder) throws Exception {
+        Path keys = keyStore(folder, "member");
         ApplicationContextRunner secure = member.withPropertyValues(
                 "coracle.ssl.bundle=members",
                 "spring.ssl.bundle.jks.members.keystore.location=file:" + keys,
@@ -399,10 +398,40 @@ class RaftAutoConfigurationTest {
             String address = first.getBean(Caller.class).raft().raftAddress();
             assertThat(principal(first.getBean(SslBundles.class).getBundle("members"), address))
                     .isEqualTo("CN=member");
-            trusting.withPropertyValues("coracle.join=" + address)
-                    .run(second ->
-                            assertThat(second.getBean(Caller.class).add(42)).isEqualTo(42));
+            trusting.withBean(SumClient.class)
+                    .withPropertyValues("coracle.join=" + address, "coracle.client.addresses=" + address)
+                    .run(second -> {
+                        assertThat(second.getBean(Caller.class).add(42)).isEqualTo(42);
+                        assertThat(second.getBean(SumClient.class)
+                                        .client()
+                                        .propose(1L, Duration.ofSeconds(30))
+                                        .join())
+                                .isEqualTo(43);
+                    });
+
+            KeyStore store = KeyStore.getInstance(keyStore(folder, "renewed").toFile(), "changeit".toCharArray());
+            SslBundle renewed = SslBundle.of(SslStoreBundle.of(store, "changeit", store));
+            SslBundleRegistry registry = first.getBean(SslBundleRegistry.class);
+            SslBundle old = first.getBean(SslBundles.class).getBundle("members");
+            registry.updateBundle("members", SslBundle.of(SslStoreBundle.of(store, "changeit", null)));
+            assertThat(principal(old, address)).isEqualTo("CN=member");
+            registry.updateBundle("members", renewed);
+            assertThat(principal(renewed, address)).isEqualTo("CN=renewed");
         });
+    }
+
+    private static Path keyStore(Path folder, String name) throws Exception {
+        // A certificate that signs itself is an authority, too.
+        Path keys = folder.resolve(name + ".p12");
+        String options = " -genkeypair -alias member -keyalg EC -validity 2 -dname CN=" + name
+                + " -ext san=ip:127.0.0.1" + " -storetype PKCS12 -storepass changeit -keystore ";
+        String command = Path.of(System.getProperty("java.home"), "bin", "keytool") + options + keys;
+        Process keytool = new ProcessBuilder(command.split(" "))
+                .redirectErrorStream(true)
+                .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+                .start();
+        assertThat(keytool.waitFor(60, TimeUnit.SECONDS)).isTrue();
+        return keys;
     }
 
     /** The name in the certificate of the member at an address. */
