@@ -1,14 +1,11 @@
 package dev.coracle.commands;
 
+import dev.coracle.TlsFiles;
 import io.grpc.ChannelCredentials;
 import io.grpc.InsecureChannelCredentials;
-import io.grpc.TlsChannelCredentials;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -17,17 +14,26 @@ final class TlsOptions {
     @Option(
             names = "--cacert",
             paramLabel = "FILE",
-            description = "For members with TLS: the certificates that signed theirs, PEM.")
+            description = "For members with TLS: the certificates that signed theirs.")
     private @Nullable Path authorities;
 
     @Option(
             names = "--cert",
             paramLabel = "FILE",
-            description = "For members that ask for a certificate: the one of this client, PEM.")
+            description = "For members that ask for a certificate: the one of this client: PEM, PKCS #12 or JKS.")
     private @Nullable Path certificate;
 
-    @Option(names = "--key", paramLabel = "FILE", description = "The certificate's private key, PEM (PKCS #8).")
+    @Option(
+            names = "--key",
+            paramLabel = "FILE",
+            description = "The certificate's private key (default: in the file of --cert).")
     private @Nullable Path key;
+
+    @Option(
+            names = "--key-password-file",
+            paramLabel = "FILE",
+            description = "Holds the password of the key or key store (default: the value of CORACLE_KEY_PASSWORD).")
+    private @Nullable Path passwordFile;
 
     /**
      * The credentials for connections.
@@ -41,36 +47,23 @@ final class TlsOptions {
             }
             return InsecureChannelCredentials.create();
         }
-        requireCertificates("--cacert", authorities);
-        TlsChannelCredentials.Builder tls = TlsChannelCredentials.newBuilder().trustManager(authorities.toFile());
-        if (certificate != null && key != null) {
-            requireCertificates("--cert", certificate);
-            requireReadable("--key", key);
-            tls.keyManager(certificate.toFile(), key.toFile());
-        } else if (certificate != null || key != null) {
+        TlsFiles.Builder tls = TlsFiles.builder(readable("--cacert", authorities))
+                .password(System.getenv().getOrDefault("CORACLE_KEY_PASSWORD", ""));
+        if (certificate != null) {
+            tls.certificate(readable("--cert", certificate), key == null ? certificate : readable("--key", key));
+        } else if (key != null) {
             throw new IllegalArgumentException("--cert and --key belong together: name both files");
         }
-        return tls.build();
+        if (passwordFile != null) {
+            tls.passwordFile(readable("--key-password-file", passwordFile));
+        }
+        return tls.read().channel();
     }
 
-    private static void requireReadable(String option, Path file) {
+    private static Path readable(String option, Path file) {
         if (!Files.isReadable(file)) {
             throw new IllegalArgumentException(option + ": there is no file " + file + " that can be read");
         }
-    }
-
-    private static void requireCertificates(String option, Path file) throws IOException {
-        requireReadable(option, file);
-        try (InputStream in = Files.newInputStream(file)) {
-            if (!CertificateFactory.getInstance("X.509")
-                    .generateCertificates(in)
-                    .isEmpty()) {
-                return;
-            }
-        } catch (CertificateException e) {
-            // It holds something else.
-        }
-        throw new IllegalArgumentException(option + ": " + file
-                + " holds no certificates; it must be a PEM file, which has" + " lines with BEGIN CERTIFICATE");
+        return file;
     }
 }

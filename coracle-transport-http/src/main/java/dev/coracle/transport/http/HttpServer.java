@@ -18,13 +18,17 @@ import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.flow.FlowControlHandler;
+import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,8 +36,10 @@ import org.slf4j.LoggerFactory;
 /** The port: who may ask for what. Statuses, texts and the order of the checks are those of etcd. */
 final class HttpServer {
     private static final Logger LOG = LoggerFactory.getLogger(HttpTransport.class);
+    private static final int MAX_TLS_WARNINGS = 100;
 
     private final TransportContext context;
+    private final Set<String> tlsFailures = ConcurrentHashMap.newKeySet();
     private final Peers peers;
     private final Channel listening;
 
@@ -101,6 +107,19 @@ final class HttpServer {
                         new FlowControlHandler(),
                         new ServerConnection(context, this, accepted, place));
         CloseOnFailedWrite.guard(accepted);
+    }
+
+    /** Warns once for each reason, because peers retry constantly. */
+    void logTlsFailure(Channel caller, SSLException failure) {
+        String reason = failure instanceof NotSslRecordException
+                ? "it does not use TLS"
+                : String.valueOf(failure.getMessage()).replaceAll("\\p{Cc}", "?");
+        if (tlsFailures.size() < MAX_TLS_WARNINGS && tlsFailures.add(reason)) {
+            LOG.warn(
+                    "TLS failed for a connection from {}: {}; repetitions are not logged",
+                    caller.remoteAddress(),
+                    reason);
+        }
     }
 
     /** Begins with a request; {@code null} if it is answered already. */

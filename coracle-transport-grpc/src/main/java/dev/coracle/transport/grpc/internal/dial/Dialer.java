@@ -7,6 +7,7 @@ import dev.coracle.transport.grpc.internal.frames.FrameTls;
 import dev.coracle.transport.grpc.internal.frames.FramedClientCall;
 import dev.coracle.transport.grpc.internal.frames.SharedSocket;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
+import dev.coracle.transport.grpc.internal.tls.TlsGuard;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ChannelCredentials;
@@ -22,6 +23,7 @@ import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.handler.ssl.SslHandler;
 import java.net.InetAddress;
 import java.net.SocketAddress;
 import java.util.ArrayList;
@@ -174,7 +176,8 @@ public final class Dialer {
                     @Override
                     protected void initChannel(SharedSocket channel) {
                         if (tls != null) {
-                            channel.pipeline().addLast(tls.newClientHandler(named));
+                            SslHandler handler = tls.newClientHandler(named);
+                            channel.pipeline().addLast(handler, new TlsGuard(handler, tls.revocable, null));
                         }
                         channel.pipeline().addLast(connection);
                     }
@@ -196,7 +199,7 @@ public final class Dialer {
     private ManagedChannel build(String address) {
         String uri = HostResolver.target(HostPort.parse(address, "address"), redirected.get(address));
         ManagedChannel channel = NettyChannelBuilder.forTarget(uri, credentials)
-                .channelType(NioSocketChannel.class)
+                .channelFactory(this::newGrpcSocket)
                 .eventLoopGroup(eventLoops)
                 .intercept(ROOT_CONTEXT)
                 .executor(control)
@@ -215,6 +218,14 @@ public final class Dialer {
             channel.shutdownNow();
         }
         return channel;
+    }
+
+    private NioSocketChannel newGrpcSocket() {
+        NioSocketChannel socket = new NioSocketChannel();
+        if (tls != null) {
+            socket.pipeline().addLast(TlsGuard.installer(tls.revocable, null));
+        }
+        return socket;
     }
 
     /** Cancels all gRPC calls and waits for the channels to terminate. Later calls fail. */

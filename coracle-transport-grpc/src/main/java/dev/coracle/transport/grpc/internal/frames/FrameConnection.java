@@ -2,6 +2,7 @@ package dev.coracle.transport.grpc.internal.frames;
 
 import com.google.protobuf.CodedOutputStream;
 import dev.coracle.transport.grpc.internal.support.Logs;
+import dev.coracle.transport.grpc.internal.tls.TlsFailures;
 import dev.coracle.transport.grpc.internal.wire.Payload;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -421,7 +422,7 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
     /** Reports that the connection failed or could not be established. Called on the event loop. */
     public void failed(Throwable cause) {
         if (closeReason == null) {
-            closeReason = String.valueOf(cause.getMessage());
+            closeReason = Objects.requireNonNullElse(TlsFailures.describe(cause), String.valueOf(cause.getMessage()));
         }
         close();
         deliver();

@@ -1,6 +1,7 @@
 package dev.coracle.transport.grpc.internal.frames;
 
 import dev.coracle.node.transport.HostPort;
+import dev.coracle.transport.grpc.RevocableTrust;
 import io.grpc.ChannelCredentials;
 import io.grpc.ServerCredentials;
 import io.grpc.TlsChannelCredentials;
@@ -42,8 +43,12 @@ public final class FrameTls {
 
     private final SslContext context;
 
-    private FrameTls(SslContext context) {
+    /** The credentials' trust manager, if its authorities can be withdrawn. */
+    public final @Nullable RevocableTrust revocable;
+
+    private FrameTls(SslContext context, @Nullable List<TrustManager> trusted) {
         this.context = context;
+        revocable = trusted != null && trusted.get(0) instanceof RevocableTrust trust ? trust : null;
     }
 
     /** Returns the server's TLS, or null unless these are TLS credentials that can be read. */
@@ -63,7 +68,8 @@ public final class FrameTls {
                             stream(tls.getPrivateKey()),
                             tls.getPrivateKeyPassword());
             builder.clientAuth(ClientAuth.valueOf(tls.getClientAuth().name()));
-            return new FrameTls(build(builder, tls.getTrustManagers(), tls.getRootCertificates()));
+            return new FrameTls(
+                    build(builder, tls.getTrustManagers(), tls.getRootCertificates()), tls.getTrustManagers());
         } catch (IOException | RuntimeException e) {
             // gRPC rejects the same credentials and reports the reason.
             return null;
@@ -87,7 +93,8 @@ public final class FrameTls {
                 builder.keyManager(
                         stream(tls.getCertificateChain()), stream(tls.getPrivateKey()), tls.getPrivateKeyPassword());
             }
-            return new FrameTls(build(builder, tls.getTrustManagers(), tls.getRootCertificates()));
+            return new FrameTls(
+                    build(builder, tls.getTrustManagers(), tls.getRootCertificates()), tls.getTrustManagers());
         } catch (IOException | RuntimeException e) {
             return null;
         }

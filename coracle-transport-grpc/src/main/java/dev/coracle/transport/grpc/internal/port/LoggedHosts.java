@@ -2,25 +2,30 @@ package dev.coracle.transport.grpc.internal.port;
 
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Set;
 
-/** A bounded set of the hosts most recently warned about, so that each host causes only one warning. */
+/** The warnings about each host, in bounded memory, so that a caller that retries cannot flood the log. */
 final class LoggedHosts {
     private static final int MAX_HOSTS = 1_000;
+    private static final int MAX_REASONS = 16;
 
-    private final Map<String, Boolean> hosts = new LinkedHashMap<>() {
+    /** The hash codes of the reasons, by host. */
+    private final Map<String, Set<Integer>> hosts = new LinkedHashMap<>() {
         private static final long serialVersionUID = 1L;
 
         @Override
-        protected boolean removeEldestEntry(Map.Entry<String, Boolean> eldest) {
+        protected boolean removeEldestEntry(Map.Entry<String, Set<Integer>> eldest) {
             return size() > MAX_HOSTS;
         }
     };
 
-    /** Adds the host of an address. Returns true if it was not in the set. */
-    synchronized boolean add(SocketAddress remote) {
+    /** Returns true if the reason is new for the address's host, and the host has not used up its warnings. */
+    synchronized boolean add(SocketAddress remote, String reason) {
         String host = remote instanceof InetSocketAddress address ? address.getHostString() : remote.toString();
-        return hosts.put(host, true) == null;
+        Set<Integer> reasons = hosts.computeIfAbsent(host, unused -> new HashSet<>());
+        return reasons.size() < MAX_REASONS && reasons.add(reason.hashCode());
     }
 }

@@ -5,6 +5,8 @@ import dev.coracle.transport.grpc.internal.frames.FrameTls;
 import dev.coracle.transport.grpc.internal.frames.FramedService;
 import dev.coracle.transport.grpc.internal.frames.SharedSocket;
 import dev.coracle.transport.grpc.internal.support.Logs;
+import dev.coracle.transport.grpc.internal.tls.TlsFailures;
+import dev.coracle.transport.grpc.internal.tls.TlsGuard;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.netty.buffer.ByteBuf;
@@ -24,11 +26,12 @@ import java.net.SocketAddress;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import javax.net.ssl.SSLException;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,7 +39,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Reads the first bytes of each connection and hands it to gRPC or to a {@link FramedService}. Other connections, such
  * as those of port scanners or other protocols, are closed. gRPC would log a stack trace for each of them; this class
- * warns once per host (see {@link LoggedHosts}).
+ * warns once per host and reason (see {@link LoggedHosts}).
  *
  * <p>gRPC gets a new channel around the same socket, which replays the bytes already read. It would close the original
  * channel if that did not begin as expected, even without having seen those bytes.
@@ -130,7 +133,7 @@ public final class ProtocolDetector {
         }
     }
 
-    private static NioSocketChannel replaying(ByteBuf consumed, NioServerSocketChannel server, AcceptedSocket socket) {
+    private NioSocketChannel replaying(ByteBuf consumed, NioServerSocketChannel server, AcceptedSocket socket) {
         NioSocketChannel fresh = new NioSocketChannel(server, socket.raw);
         // gRPC keeps slices of the buffer in which consecutive reads accumulate. With Netty's defaults, 16 KiB of an
         // incomplete request can keep a mebibyte alive, which the RequestBudget does not see.
@@ -145,17 +148,34 @@ public final class ProtocolDetector {
                 channel.pipeline().remove(this);
             }
         });
+        if (tls != null) {
+            fresh.pipeline().addLast(TlsGuard.installer(tls.revocable, tlsLogger(fresh.remoteAddress())));
+        }
         return fresh;
     }
 
-    private void reject(ChannelHandlerContext channel, String reason) {
-        SocketAddress remote = channel.channel().remoteAddress();
-        if (remote != null && loggedHosts.add(remote)) {
-            LOG.warn("closing a connection from {} {}; more from there are not logged", remote, reason);
+    private Consumer<Throwable> tlsLogger(@Nullable SocketAddress remote) {
+        return failure ->
+                logClosing(remote, String.valueOf(TlsFailures.describe(failure)), !TlsFailures.isAbandoned(failure));
+    }
+
+    private void logClosing(@Nullable SocketAddress remote, String reason, boolean warning) {
+        String format = "closing a connection from {}: {}; repetitions are not logged";
+        if (remote == null || !loggedHosts.add(remote, reason)) {
+            LOG.debug("closing a connection from {}: {}", remote, reason);
+        } else if (warning) {
+            LOG.warn(format, remote, reason);
         } else {
-            LOG.debug("closing a connection from {} {}", remote, reason);
+            LOG.info(format, remote, reason);
         }
-        ChannelFuture unused = channel.close();
+    }
+
+    /** Explains first bytes that this port does not expect. */
+    private String mismatch(ByteBuf in) {
+        if (Arrays.equals(grpcPrefix, TLS)) {
+            return "it does not use TLS, which this port requires";
+        }
+        return matchesPrefix(in, TLS) ? "it uses TLS, but this port does not" : "it does not speak gRPC";
     }
 
     private static boolean matchesPrefix(ByteBuf in, byte[] prefix) {
@@ -198,13 +218,9 @@ public final class ProtocolDetector {
 
         @Override
         public void exceptionCaught(ChannelHandlerContext channel, Throwable cause) {
-            if (cause.getCause() instanceof SSLException failure) {
-                reject(channel, "whose TLS handshake failed: " + failure.getMessage());
-            } else {
-                // Usually a reset by a caller that no longer needs the connection.
-                LOG.debug("closing a connection from {}: {}", channel.channel().remoteAddress(), cause.toString());
-                ChannelFuture unused = channel.close();
-            }
+            // Usually a reset by a caller that no longer needs the connection. TlsGuard reports failures of TLS.
+            LOG.debug("closing a connection from {}: {}", channel.channel().remoteAddress(), cause.toString());
+            ChannelFuture unused = channel.close();
         }
 
         /** The service whose preface matches the bytes received so far, or null. */
@@ -233,7 +249,10 @@ public final class ProtocolDetector {
                 in.skipBytes(in.readableBytes());
                 if (tls != null && !framed.isEmpty() && FrameTls.isAnnouncedIn(consumed)) {
                     // The decrypted bytes pass through this decoder again.
-                    channel.pipeline().addFirst(tls.newServerHandler()).fireChannelRead(consumed);
+                    SslHandler handler = tls.newServerHandler();
+                    TlsGuard guard = new TlsGuard(
+                            handler, tls.revocable, tlsLogger(channel.channel().remoteAddress()));
+                    channel.pipeline().addFirst(handler, guard).fireChannelRead(consumed);
                     return;
                 }
                 channel.channel().config().setAutoRead(false);
@@ -267,9 +286,11 @@ public final class ProtocolDetector {
                             .remove(this);
                 }
             } else {
+                String reason = tlsHandler == null ? mismatch(in) : "it asks for an unknown service";
                 in.skipBytes(in.readableBytes());
                 if (channel.channel().isOpen()) {
-                    reject(channel, "that does not speak gRPC");
+                    logClosing(channel.channel().remoteAddress(), reason, true);
+                    ChannelFuture unused = channel.close();
                 }
             }
         }

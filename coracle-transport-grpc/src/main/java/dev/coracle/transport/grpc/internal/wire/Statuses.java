@@ -1,7 +1,9 @@
 package dev.coracle.transport.grpc.internal.wire;
 
 import dev.coracle.transport.grpc.CallException;
+import dev.coracle.transport.grpc.internal.tls.TlsFailures;
 import io.grpc.Status;
+import java.nio.channels.ClosedChannelException;
 import java.nio.channels.UnresolvedAddressException;
 import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
@@ -59,12 +61,21 @@ public final class Statuses {
         if (cause instanceof UnresolvedAddressException) {
             return "unknown host";
         }
-        String text = description == null ? status.getCode().toString() : description;
+        String tlsFailure = TlsFailures.describe(cause);
+        if (tlsFailure != null) {
+            return tlsFailure;
+        }
+        // gRPC appends the names of Netty's handlers in a second line.
+        String text =
+                description == null ? status.getCode().toString() : description.split("\n", 2)[0];
         String reason = reason(cause);
         if (!reason.isEmpty()) {
             text = text.equals("io exception") ? reason : text + " (" + reason + ")";
         }
-        if (text.equals("io exception") || text.equals("Network closed for unknown reason")) {
+        if (text.equals("io exception")
+                || text.equals("Network closed for unknown reason")
+                || text.startsWith("Connection closed while performing")
+                || cause instanceof ClosedChannelException) {
             text = "the connection was closed without a reason, as happens between a node with TLS and one without, or"
                     + " with a certificate that is refused";
         }

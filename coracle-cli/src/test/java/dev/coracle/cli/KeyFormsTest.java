@@ -1,0 +1,96 @@
+package dev.coracle.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.coracle.Codec;
+import dev.coracle.Raft;
+import dev.coracle.TlsFiles;
+import dev.coracle.examples.counter.Counter;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.charset.Charset;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Each form of key serves a member, and lets the command line talk to it. */
+@Timeout(60)
+class KeyFormsTest {
+    private static final Path FIXTURES = Path.of("../coracle-framework/src/test/resources/tls");
+
+    @TempDir
+    private Path directory;
+
+    @ParameterizedTest
+    @CsvSource({
+        "member.pem, ec.key, authority.pem, ''",
+        "rsa.pem, pkcs1.key, authority.pem, ''",
+        "member.pem, sec1.key, authority.pem, ''",
+        "ed25519.pem, ed25519.key, authority.pem, ''",
+        "member.der, sec1.der, authority.pem, ''",
+        "member.pem, aes.key, authority.pem, secret",
+        "member.pem, aes.der, authority.pem, secret",
+        "member.pem, des3.key, authority.pem, secret",
+        "member.pem, pbes1.key, authority.pem, secret",
+        "member.pem, traditional.key, authority.pem, secret",
+        "openssl.p12, openssl.p12, openssl.p12, secret",
+        "legacy.p12, legacy.p12, authority.pem, secret",
+        "no-password.p12, no-password.p12, authority.pem, ''",
+        "keytool.p12, keytool.p12, trust.p12, secret",
+        "keytool.jks, keytool.jks, trust.p12, secret",
+        "reversed.pem, reversed.pem, authority.pem, ''"
+    })
+    void asToolsWriteThem(String certificate, String key, String authorities, String password) throws Exception {
+        use(
+                FIXTURES.resolve(certificate),
+                FIXTURES.resolve(key),
+                FIXTURES.resolve(authorities),
+                Files.writeString(directory.resolve("password"), password + "\n"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"UTF-8, CRLF", "UTF-16LE, CRLF", "UTF-16BE, CR"})
+    void asEditorsSaveThem(Charset charset, String lineEnd) throws Exception {
+        UnaryOperator<String> saved = text -> '\ufeff' + text.replace("\n", lineEnd.equals("CR") ? "\r" : "\r\n");
+        String text = Files.readString(FIXTURES.resolve("traditional.key"))
+                + Files.readString(FIXTURES.resolve("member.pem"));
+        Path both = Files.writeString(directory.resolve("both"), saved.apply(text), charset);
+        use(both, both, both, Files.writeString(directory.resolve("password"), saved.apply("secret\n"), charset));
+    }
+
+    private static void use(Path certificate, Path key, Path authorities, Path password) throws Exception {
+        try (var raft = Raft.builder(new Counter(), Codec.int64(), Codec.int64())
+                .raftAddress("127.0.0.1:0")
+                .inMemory()
+                .tls(TlsFiles.builder(authorities)
+                        .certificate(certificate, key)
+                        .passwordFile(password)
+                        .read())
+                .certificateRoles(true)
+                .start()) {
+            List<String> arguments = new ArrayList<>(List.of(
+                    "cluster",
+                    "members",
+                    "--at=" + raft.raftAddress(),
+                    "--cacert=" + authorities,
+                    "--cert=" + certificate,
+                    "--key-password-file=" + password));
+            if (!key.equals(certificate)) {
+                arguments.add("--key=" + key);
+            }
+            StringWriter printed = new StringWriter();
+            PrintWriter out = new PrintWriter(printed, true);
+            assertThat(Answered.run(null, out, out, arguments))
+                    .as("%s", printed)
+                    .isZero();
+            assertThat(printed.toString()).contains(raft.raftAddress());
+            assertThat(raft.status().warnings()).noneMatch(warning -> warning.contains("certificate"));
+        }
+    }
+}

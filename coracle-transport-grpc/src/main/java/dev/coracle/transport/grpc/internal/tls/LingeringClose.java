@@ -1,0 +1,35 @@
+package dev.coracle.transport.grpc.internal.tls;
+
+import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPromise;
+import io.netty.util.ReferenceCountUtil;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Gives a refused caller time to read the TLS alert. Under TLS 1.3 it is already sending by then, so closing at once
+ * would reset the connection, and it would see only a broken pipe. Sits between the socket and the TLS handler.
+ */
+final class LingeringClose extends ChannelDuplexHandler {
+    private static final long SECONDS = 2;
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object message) {
+        ReferenceCountUtil.release(message);
+    }
+
+    @Override
+    public void close(ChannelHandlerContext context, ChannelPromise promise) {
+        var timer = context.executor()
+                .schedule(
+                        () -> {
+                            var unused = context.close();
+                        },
+                        SECONDS,
+                        TimeUnit.SECONDS);
+        context.channel().closeFuture().addListener(done -> {
+            timer.cancel(false);
+            promise.trySuccess();
+        });
+    }
+}

@@ -1,0 +1,159 @@
+package dev.coracle.transport.grpc.internal.tls;
+
+import dev.coracle.transport.grpc.RevocableTrust;
+import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelPromise;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.handler.ssl.SslHandshakeCompletionEvent;
+import io.netty.util.ReferenceCountUtil;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Watches one TLS connection, of gRPC or of frames: reports why it fails, and closes it when the peer's authority is
+ * withdrawn. Sits directly after the TLS handler.
+ */
+public final class TlsGuard extends ChannelDuplexHandler {
+    private static final long CHECK_MILLIS = 1_000;
+
+    /** The key exchange that the JDK names to trust managers under TLS 1.3. */
+    private static final String AUTH_TYPE = "UNKNOWN";
+
+    private final SslHandler tls;
+    private final @Nullable RevocableTrust trust;
+    private final @Nullable Consumer<Throwable> failures;
+    private long checkedWithdrawals;
+    private boolean failed;
+
+    /**
+     * @param failures gets the first failure of an accepted connection; null for an outgoing one, whose calls report it
+     */
+    public TlsGuard(SslHandler tls, @Nullable RevocableTrust trust, @Nullable Consumer<Throwable> failures) {
+        this.tls = tls;
+        this.trust = trust;
+        this.failures = failures;
+    }
+
+    /** Returns a handler for the front of a pipeline. It guards the TLS handler, which gRPC adds when the channel becomes active. */
+    public static ChannelHandler installer(@Nullable RevocableTrust trust, @Nullable Consumer<Throwable> failures) {
+        return new ChannelInboundHandlerAdapter() {
+            @Override
+            public void channelActive(ChannelHandlerContext context) {
+                context.fireChannelActive();
+                ChannelHandlerContext found = context.pipeline().context(SslHandler.class);
+                if (found != null) {
+                    context.pipeline()
+                            .addAfter(found.name(), null, new TlsGuard((SslHandler) found.handler(), trust, failures));
+                }
+                context.pipeline().remove(this);
+            }
+        };
+    }
+
+    @Override
+    public void userEventTriggered(ChannelHandlerContext context, Object event) {
+        if (event instanceof SslHandshakeCompletionEvent handshake) {
+            if (!handshake.isSuccess()) {
+                maybeReport(context, handshake.cause());
+            } else if (!verifyPeer(context)) {
+                return;
+            } else if (trust != null) {
+                // A peer that only listens is never checked by a read.
+                var timer = context.executor()
+                        .scheduleWithFixedDelay(
+                                () -> verifyPeer(context), CHECK_MILLIS, CHECK_MILLIS, TimeUnit.MILLISECONDS);
+                context.channel().closeFuture().addListener(done -> timer.cancel(false));
+            }
+        }
+        context.fireUserEventTriggered(event);
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object message) {
+        if (verifyPeer(context)) {
+            context.fireChannelRead(message);
+        } else {
+            ReferenceCountUtil.release(message);
+        }
+    }
+
+    /** Checks the peer again after a withdrawal. Closes the connection and returns false if it is no longer trusted. */
+    private boolean verifyPeer(ChannelHandlerContext context) {
+        if (failed || trust == null || trust.withdrawals() == checkedWithdrawals) {
+            return !failed;
+        }
+        checkedWithdrawals = trust.withdrawals();
+        SSLSession session = tls.engine().getSession();
+        try {
+            X509Certificate[] chain = Stream.of(session.getPeerCertificates())
+                    .map(X509Certificate.class::cast)
+                    .toArray(X509Certificate[]::new);
+            if (tls.engine().getUseClientMode()) {
+                trust.checkServerTrusted(chain, AUTH_TYPE);
+            } else {
+                trust.checkClientTrusted(chain, AUTH_TYPE);
+            }
+        } catch (SSLPeerUnverifiedException e) {
+            // The port accepts callers without a certificate.
+        } catch (CertificateException e) {
+            session.invalidate();
+            // An SSLHandshakeException would tell callers that their requests were certainly not sent.
+            exceptionCaught(context, new SSLException(e));
+            failed = true;
+            closeSocket(context, context.newPromise());
+        }
+        return !failed;
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+        if (maybeReport(context, cause)) {
+            // gRPC would log a stack trace.
+            var unused = context.close();
+        } else {
+            context.fireExceptionCaught(cause);
+        }
+    }
+
+    /** Handles a TLS failure of an accepted connection. Returns false for anything else. */
+    private boolean maybeReport(ChannelHandlerContext context, Throwable cause) {
+        if (failures == null || TlsFailures.describe(cause) == null) {
+            return false;
+        }
+        if (!failed) {
+            failed = true;
+            failures.accept(cause);
+            if (!tls.handshakeFuture().isSuccess()) {
+                context.pipeline().addFirst(new LingeringClose());
+            }
+        }
+        return true;
+    }
+
+    @Override
+    public void close(ChannelHandlerContext context, ChannelPromise promise) {
+        if (tls.handshakeFuture().isDone()) {
+            var unused = context.close(promise);
+        } else {
+            // The JDK would send an unencrypted alert, which the peer logs as a failure; see TlsFailures.
+            closeSocket(context, promise);
+        }
+    }
+
+    /** Closes the socket without involving the TLS handler. */
+    private void closeSocket(ChannelHandlerContext context, ChannelPromise promise) {
+        var unused = Objects.requireNonNullElse(context.pipeline().context(tls), context)
+                .close(promise);
+    }
+}
