@@ -22,7 +22,9 @@ spec:
   ports:
     - {name: web, port: 8001}
 ---
-# Whoever reaches the port of the members is trusted as one of them.
+# Whoever reaches the port of the members is trusted as one of them. For TLS (see SECURITY.md), mount a Secret without
+# subPath, which would hide renewals, and point CORACLE_CACERT, CORACLE_CERT and CORACLE_KEY at its files. The certificate
+# needs CA:FALSE, the names coracle-0.coracle to coracle-2.coracle, and the usages "server auth" and "client auth".
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -28,7 +28,8 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages)
                         "MemberChanges",
                         "StoppedMember",
                         "Inspector",
-                        "TlsFiles"),
+                        "TlsFiles",
+                        "TlsManagers"),
                 List.of(
                         "base",
                         "bytes",
@@ -61,6 +62,7 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages)
                 List.of("GrpcTransport", "GrpcTransportConfig", "GrpcClient", "RaftServiceClient"),
                 List.of(
                         "support",
+                        "tls",
                         "wire",
                         "frames",
                         "dial",

@@ -180,22 +180,35 @@ final class MemberOptions {
                 paramLabel = "FILE",
                 required = true,
                 description =
-                        "Encrypts everything between members, with this certificate, PEM; read again when it changes.")
+                        "Encrypts everything between members, with this certificate (PEM, PKCS #12 or JKS); read again when it changes.")
         private Path certificate = Path.of("");
 
         @Option(
                 names = "--key",
                 paramLabel = "FILE",
-                required = true,
-                description = "The certificate's private key, PEM (PKCS #8).")
-        private Path key = Path.of("");
+                description = "The certificate's private key (default: in the file of --cert).")
+        private @Nullable Path key;
+
+        @Option(
+                names = "--key-password-file",
+                paramLabel = "FILE",
+                description =
+                        "Holds the password of the key or key store (default: the value of CORACLE_KEY_PASSWORD).")
+        private @Nullable Path passwordFile;
 
         @Option(
                 names = "--cacert",
                 paramLabel = "FILE",
                 required = true,
-                description = "The certificates of which one must have signed those of the other members, PEM.")
+                description = "The certificates of which one must have signed those of the other members.")
         private Path authorities = Path.of("");
+
+        TlsFiles read() throws IOException {
+            TlsFiles.Builder files = TlsFiles.builder(authorities)
+                    .certificate(certificate, key == null ? certificate : key)
+                    .password(System.getenv().getOrDefault("CORACLE_KEY_PASSWORD", ""));
+            return (passwordFile == null ? files : files.passwordFile(passwordFile)).read();
+        }
     }
 
     @ArgGroup(exclusive = false)
@@ -254,7 +267,7 @@ final class MemberOptions {
                 .snapshotFormatter(map -> map.pin().size() + " values");
         builder.commandCheck(command -> check(command, store));
         if (certificates != null) {
-            builder.tls(TlsFiles.of(certificates.certificate, certificates.key, certificates.authorities));
+            builder.tls(certificates.read());
         }
         if (requestTimeout != null) {
             builder.requestTimeout(requestTimeout);
