@@ -25,9 +25,10 @@ import org.jspecify.annotations.Nullable;
  * Administers a running cluster from a process that is no member, whatever application the cluster runs. Finds the leader, and
  * stays with its cluster, as a {@link RaftClient} does. Any thread may call.
  *
- * <p>Every future completes within {@link Builder#requestTimeout}, that of {@link #snapshot} within an hour, and at the latest
- * when the client is closed. Callbacks do not run on threads of the transport. At most 1,024 requests for members, status,
- * snapshots and backups may be open at a time; further ones fail at once.
+ * <p>Every future completes within {@link Builder#requestTimeout}, that of {@link #snapshot} within an hour, that of
+ * {@link #verify} within its timeout, and at the latest when the client is closed.
+ * Callbacks do not run on threads of the transport. At most 1,024 requests for members, status,
+ * snapshots, verifications and backups may be open at a time; further ones fail at once.
  */
 public final class ClusterClient implements AutoCloseable {
     private static final long MAX_PENDING_BYTES = 1 << 20;
@@ -163,6 +164,11 @@ public final class ClusterClient implements AutoCloseable {
      */
     public CompletableFuture<List<MemberReport>> status() {
         return calls.status();
+    }
+
+    /** Compares the members' states, as {@link Raft#verify} does. Fails with an {@link IOException} if no member answers. */
+    public CompletableFuture<Verification> verify(Duration timeout) {
+        return calls.verify(requests, timeout);
     }
 
     /** Promotes, demotes and removes members, as {@link Raft#change} does. */

@@ -13,6 +13,7 @@ import dev.coracle.internal.membership.RemoveTask;
 import dev.coracle.internal.membership.TransferTask;
 import dev.coracle.internal.request.PendingRequests;
 import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.verify.Verifier;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
 import dev.coracle.node.SnapshotStore;
@@ -257,7 +258,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
 
     /** What this member knows about itself, without waiting. */
     public CompletableFuture<RaftStatus> statusAsync() {
-        Promise<RaftStatus> promise = requests.newPromise();
+        Promise<RaftStatus> promise = engine.callbacks().newUnguardedPromise();
         engine.status().status(requests.deadline(settings.requestTimeout), requests.newRequest(promise, 0));
         return promise;
     }
@@ -276,6 +277,29 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     public CompletableFuture<List<MemberReport>> reports() {
         Promise<List<MemberReport>> promise = requests.newPromise();
         engine.reports().collect(requests.deadline(settings.requestTimeout), requests.newRequest(promise, 0));
+        return promise;
+    }
+
+    /**
+     * Compares digests of all members' snapshots, pinned at one index, while commands go on. Stops no member, whatever it
+     * finds. Members that are down, too slow or of an older version are reported as not compared. Needs a leader and a
+     * native cluster, and takes at least an election timeout. A later verification ends one that is still running.
+     *
+     * @param timeout how long it may take, greater than 0; each member writes its state up to twice
+     */
+    public CompletableFuture<Verification> verify(Duration timeout) {
+        Verifier verifier = engine.newVerifier(requests.deadline(timeout));
+        Promise<Verification> promise = requests.newPromise();
+        PendingRequests.Request<Verification> pending =
+                requests.newRequest(promise, PendingRequests.REQUEST_OVERHEAD_BYTES);
+        if (!pending.tryAdmit()) {
+            return promise;
+        }
+        if (dialect() == Dialect.NATIVE) {
+            verifier.run(members(), pending);
+        } else {
+            pending.failed(Replies.refused("a cluster of raft-rs's dialect cannot be verified"));
+        }
         return promise;
     }
 

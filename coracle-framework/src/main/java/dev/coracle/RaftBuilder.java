@@ -4,6 +4,7 @@ import dev.coracle.codec.Dialect;
 import dev.coracle.internal.application.GuardedObserver;
 import dev.coracle.internal.base.HostAndPort;
 import dev.coracle.internal.member.Engine;
+import dev.coracle.internal.settings.EntryName;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.StorageObserver;
@@ -21,6 +22,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.ToIntFunction;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -423,6 +425,20 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
                 '"' + clusterId + '"',
                 "must be the cluster id that the error names: 1 to 16 hexadecimal digits");
         settings.ignoreCluster = Long.parseUnsignedLong(clusterId, 16);
+        return this;
+    }
+
+    /**
+     * Skips a command that stops the state machine: it counts as refused, and is not even decoded. Use it only for an entry
+     * that no member has applied, and set it on every member, also on later ones; members that disagree stop as diverged.
+     * May be called several times. Has no effect on an entry without a command. A member of another cluster does not start.
+     *
+     * @param entry {@code CLUSTER:INDEX}, as the text of the {@link StopReason} names it
+     */
+    public RaftBuilder<C, R, S> skipEntry(String entry) {
+        EntryName parsed = EntryName.parse(settings.name("skipEntry"), Objects.requireNonNull(entry, "skipEntry"));
+        settings.skippedEntries = Stream.concat(settings.skippedEntries.stream(), Stream.of(parsed))
+                .toList();
         return this;
     }
 

@@ -51,6 +51,7 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages)
                         "identity",
                         "membership",
                         "backup",
+                        "verify",
                         "client",
                         "raftify",
                         "member"));

@@ -45,7 +45,8 @@ import picocli.CommandLine.Spec;
             ClusterOperations.Promote.class,
             ClusterOperations.Demote.class,
             ClusterOperations.Transfer.class,
-            ClusterOperations.Snapshot.class
+            ClusterOperations.Snapshot.class,
+            VerifyCommand.class
         },
         synopsisSubcommandLabel = "COMMAND")
 public final class ClusterCommand implements Runnable {

@@ -99,6 +99,14 @@ final class MemberOptions {
     private @Nullable String ignoreCluster;
 
     @Option(
+            names = "--skip-entry",
+            paramLabel = "CLUSTER:INDEX",
+            split = ",",
+            description =
+                    "Skips a command that stops every member; the error names the value. The same for all members.")
+    private List<String> skippedEntries = List.of();
+
+    @Option(
             names = "--priority",
             paramLabel = "N",
             description = "How much this member is to lead, compared with the others; default: 0.")
@@ -289,6 +297,7 @@ final class MemberOptions {
             advertised = HostPort.parse("--advertise-addr", advertisedAddress).toString();
             builder.advertiseAddress(advertised);
         }
+        skippedEntries.forEach(builder::skipEntry);
         if (ignoreCluster != null) {
             builder.ignoreCluster(ignoreCluster);
         }
@@ -355,6 +364,7 @@ final class MemberOptions {
             case "segmentBytes" -> "--segment-bytes";
             case "maxEntryBytes" -> "--max-entry-bytes";
             case "requestTimeout" -> "--request-timeout";
+            case "skipEntry" -> "--skip-entry";
             case "ignoreCluster" -> "--ignore-cluster";
             case "requireData" -> "--require-data";
             case "certificateRoles" -> "--cert-roles";

@@ -3,19 +3,24 @@ package dev.coracle.internal.client;
 import dev.coracle.Caller;
 import dev.coracle.Member;
 import dev.coracle.MemberReport;
+import dev.coracle.Verification;
 import dev.coracle.World;
 import dev.coracle.internal.base.HostAndPort;
+import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.client.ClusterBinding.MembersReply;
 import dev.coracle.internal.future.Promise;
 import dev.coracle.internal.request.Attempt;
+import dev.coracle.internal.request.PendingRequests;
 import dev.coracle.internal.request.RequestOrigin;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.rpc.StaggeredCalls;
 import dev.coracle.internal.status.StatusCall;
+import dev.coracle.internal.verify.Verifier;
+import dev.coracle.node.Reply;
 import dev.coracle.transport.grpc.CallException;
 import java.io.IOException;
 import java.time.Duration;
@@ -85,6 +90,23 @@ public final class OperatorCalls {
                 .toList();
         return CompletableFuture.allOf(reports.toArray(CompletableFuture[]::new))
                 .thenApply(done -> reports.stream().map(CompletableFuture::join).toList());
+    }
+
+    public CompletableFuture<Verification> verify(PendingRequests requests, Duration limit) {
+        long nowNanos = requests.route().nanoTime();
+        long limitNanos = requests.deadline(limit) - nowNanos;
+        // Slow members must be reported as such before the whole request times out.
+        long deadlineNanos = nowNanos + Attempt.forwardedTimeout(limitNanos);
+        return run(
+                Duration.ofNanos(limitNanos),
+                () -> find().thenCompose(found -> {
+                    CompletableFuture<Verification> result = new CompletableFuture<>();
+                    Reply<Verification> reply = Replies.of(
+                            result::complete, failure -> result.completeExceptionally(requests.exception(failure)));
+                    new Verifier(requests, caller, null, found.clusterId(), deadlineNanos)
+                            .run(found.list().members(), reply);
+                    return result;
+                }));
     }
 
     public CompletableFuture<Long> snapshot(String address) {

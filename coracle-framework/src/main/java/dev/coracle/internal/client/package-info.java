@@ -1,7 +1,7 @@
 /**
  * Clients outside the cluster: finding the leader, and staying with one cluster.
  *
- * <p>May use the API's values and interfaces, and the internal packages up to {@code backup} in the order of
+ * <p>May use the API's values and interfaces, and the internal packages up to {@code verify} in the order of
  * ARCHITECTURE.md. Internal: not covered by the API's compatibility promise.
  */
 @NullMarked

@@ -10,6 +10,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +33,8 @@ public final class CallbackDispatcher implements Executor {
     /** Whether promises may be pending without a task because no thread could start. The next {@link #add} retries. */
     private volatile boolean stranded;
 
+    private volatile BooleanSupplier insideApply = () -> false;
+
     /** @param application runs the callbacks; null for the world's executor */
     public CallbackDispatcher(World.Threads threads, @Nullable Executor application) {
         this.threads = threads;
@@ -43,8 +46,23 @@ public final class CallbackDispatcher implements Executor {
         return new Promise<>(this);
     }
 
+    /** Makes waits fail on a thread that is inside the member's state machine, where they would block the request. */
+    public void forbidWaitsWhen(BooleanSupplier isInsideApply) {
+        insideApply = isInsideApply;
+    }
+
+    /** A promise that may be awaited anywhere, for a request that does not need the applier. */
+    public <T extends @Nullable Object> Promise<T> newUnguardedPromise() {
+        return new CallbackDispatcher(threads, application).newPromise();
+    }
+
     /** Announces that a thread of the application is about to wait. */
     void beforeWait(CompletableFuture<?> future) {
+        if (insideApply.getAsBoolean()) {
+            throw new IllegalStateException(
+                    "apply must not wait for a request: the member applies and reads nothing"
+                            + " until apply returns. Use the state directly, or make the request after the command has completed");
+        }
         threads.beforeWait(future);
     }
 

@@ -1,12 +1,16 @@
 package dev.coracle.internal.local;
 
 import dev.coracle.internal.application.ApplicationCode;
+import dev.coracle.internal.settings.EntryName;
+import dev.coracle.internal.state.CommandTracker;
 import dev.coracle.internal.state.DivergedException;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.Check;
 
 /** Turns the failure that stops a member into advice for its operator. */
-final class FailureAdvice {
+public final class FailureAdvice {
+    private static final String GUIDE = "Read docs/guide/state-machine-bugs.md in Coracle's documentation";
+
     static final String OUT_OF_MEMORY =
             "the process has run out of memory. No acknowledged write is lost. End the process, since other parts"
                     + " of it may have failed as well, and give it more memory, or smaller commands and limits";
@@ -34,6 +38,17 @@ final class FailureAdvice {
         }
         return "an invariant is broken, or the state machine failed: " + ApplicationCode.describe(cause)
                 + ". No acknowledged write is lost; find the cause before the node is started again,"
-                + " because it will read the same log";
+                + " because it will read the same log. " + GUIDE;
+    }
+
+    /** The advice for a command that threw; {@code skipSetting} is the operator's name for {@code skipEntry}. */
+    public static String of(CommandTracker.Failed command, long clusterId, String skipSetting) {
+        Class<?> type = command.type();
+        return "the state machine failed at entry " + command.index()
+                + (type == null ? ", a command of unknown type: " : ", a command of type " + type.getTypeName() + ": ")
+                + ApplicationCode.describe(command.thrown())
+                + ". No acknowledged write is lost, but a restart applies this entry again. Deploy a fixed version; or, if"
+                + " no member has applied the entry and the service cannot wait, start every member with " + skipSetting
+                + " set to \"" + new EntryName(clusterId, command.index()) + "\". " + GUIDE;
     }
 }

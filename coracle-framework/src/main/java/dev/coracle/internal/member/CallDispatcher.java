@@ -25,6 +25,7 @@ import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.settings.Timing;
 import dev.coracle.internal.status.LocalStatus;
 import dev.coracle.internal.status.StatusCall;
+import dev.coracle.internal.verify.LocalDigest;
 import dev.coracle.internal.version.VersionFloor;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -43,6 +44,7 @@ final class CallDispatcher implements CallHandler {
     private final LocalStatus localStatus;
     private final SnapshotTaker snapshots;
     private final BackupSender backups;
+    private final LocalDigest digest;
     private final World.Worker worker;
     private final Timing timing;
     private final Settings<?, ?, ?> settings;
@@ -57,6 +59,7 @@ final class CallDispatcher implements CallHandler {
             LocalStatus localStatus,
             SnapshotTaker snapshots,
             BackupSender backups,
+            LocalDigest digest,
             World.Worker worker,
             Timing timing,
             Settings<?, ?, ?> settings,
@@ -69,6 +72,7 @@ final class CallDispatcher implements CallHandler {
         this.localStatus = localStatus;
         this.snapshots = snapshots;
         this.backups = backups;
+        this.digest = digest;
         this.worker = worker;
         this.timing = timing;
         this.settings = settings;
@@ -131,6 +135,7 @@ final class CallDispatcher implements CallHandler {
                                     status -> worker.execute(
                                             () -> responder.answer(StatusCall.encode(localStatus.report(status))))));
                 case CallKind.SNAPSHOT -> snapshot(readDeadline(in), responder);
+                case CallKind.DIGEST -> responder.answer(digest.handle(request));
                 case CallKind.BACKUP -> backups.handle(in, responder);
                 default -> tasks.handle(from, kind, in, responder);
             }

@@ -16,6 +16,7 @@ import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.directory.ShapeFile;
 import dev.coracle.internal.directory.Stores;
+import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.identity.CopyCheck;
 import dev.coracle.internal.identity.FounderCheck;
 import dev.coracle.internal.identity.PeerAdmission;
@@ -49,6 +50,7 @@ import dev.coracle.internal.request.MemberRoute;
 import dev.coracle.internal.request.PendingRequests;
 import dev.coracle.internal.request.RequestTimer;
 import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.settings.EntryName;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.settings.Timing;
 import dev.coracle.internal.state.LogFormat;
@@ -60,6 +62,8 @@ import dev.coracle.internal.status.LocalStatus;
 import dev.coracle.internal.status.ReportCollector;
 import dev.coracle.internal.tls.CertificateRoles;
 import dev.coracle.internal.tls.MemberCertificate;
+import dev.coracle.internal.verify.LocalDigest;
+import dev.coracle.internal.verify.Verifier;
 import dev.coracle.internal.version.MemberVersions;
 import dev.coracle.internal.version.VersionCall;
 import dev.coracle.internal.version.VersionFloor;
@@ -115,6 +119,7 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
     private final Departure departure;
     private final SnapshotTaker snapshots;
     private final BackupSource backups;
+    private final LocalDigest digest;
     private final Replica<C, R> replica;
 
     /** Starts a member; see {@link MemberStart#start} for when this returns. */
@@ -201,7 +206,7 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
                 view,
                 directory,
                 counters,
-                List.of(founderCheck::warnings, protocol::warnings, certificate::warnings),
+                List.of(founderCheck::warnings, replica.skips()::warnings, protocol::warnings, certificate::warnings),
                 timing,
                 settings.version());
         reports = new ReportCollector(status, network, worker, timer, timing);
@@ -209,6 +214,15 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
                 new SnapshotTaker(this::context, view::members, route, settings.requestTimeout, timing.electionNanos());
         backups = new BackupSource(
                 snapshots, stores::openSnapshot, directory::member, world.clock(), resources.backupWorker);
+        digest = new LocalDigest(
+                file.id(),
+                machine,
+                replica::membership,
+                replica.tracker(),
+                world.threads().worker("coracle-verify-" + Long.toUnsignedString(file.id())),
+                timing);
+        replica.onMark(digest::onMark);
+        resources.callbacks.forbidWaitsWhen(replica.tracker()::isInsideApply);
     }
 
     private Replica<C, R> newReplica(LogFormat format) {
@@ -323,7 +337,11 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
                         this::failParkedRequests,
                         worker,
                         sender,
+                        digest,
                         runner::releaseMachine));
+        for (EntryName entry : settings.skippedEntries) {
+            replica.skips().add(settings.name("skipEntry"), entry, file().clusterId());
+        }
 
         Network bound = bind(file(), sender, backoff);
         network.set(bound);
@@ -379,8 +397,8 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
                 admission,
                 new PeerObserver(replica, contacts, copies, versions, founderCheck, departure, lifecycle, worker),
                 new CallDispatcher(
-                        node, view, tasks, admission, floor, status, snapshots, sender, worker, timing, settings,
-                        directory),
+                        node, view, tasks, admission, floor, status, snapshots, sender, digest, worker, timing,
+                        settings, directory),
                 new RaftifyService<>(node, replica, view, route, gate, protocol, status, snapshots, worker, settings),
                 settings.serverCredentials,
                 settings.channelCredentials);
@@ -478,6 +496,14 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
 
     public SnapshotTaker snapshots() {
         return snapshots;
+    }
+
+    public Verifier newVerifier(long deadlineNanos) {
+        return new Verifier(requests, network, digest, 0, deadlineNanos);
+    }
+
+    public CallbackDispatcher callbacks() {
+        return resources.callbacks;
     }
 
     public BackupSource backups() {

@@ -1,16 +1,19 @@
 package dev.coracle.internal.member;
 
 import dev.coracle.StartException;
+import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.internal.application.MachineUse;
 import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.directory.Stores;
 import dev.coracle.internal.local.Endpoint;
+import dev.coracle.internal.local.FailureAdvice;
 import dev.coracle.internal.local.Lifecycle;
 import dev.coracle.internal.local.NodeSlot;
 import dev.coracle.internal.membership.MembershipProtocol;
 import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.state.CommandTracker;
 import dev.coracle.internal.state.Replica;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.NodeConfig;
@@ -80,7 +83,7 @@ final class NodeRunner {
                 replica,
                 new SplittableRandom(world.random().nextLong())::nextInt,
                 replica.format().changes());
-        started.onFailure(lifecycle::fail);
+        started.onFailure(this::onFailure);
         machine.begin(started.view().applied() > 0);
         usesMachine = true;
         ClusterFile file = directory.member();
@@ -93,6 +96,17 @@ final class NodeRunner {
         node.set(started);
         network.transport().start(started.inbound());
         agents = world.threads().run(started, config, world.clock(), lifecycle::fail);
+    }
+
+    @SuppressWarnings("ReferenceEquality") // Another failure may have stopped the node first.
+    private void onFailure(Throwable cause) {
+        CommandTracker.Failed command = replica.tracker().failed();
+        if (command == null || command.thrown() != cause) {
+            lifecycle.fail(cause);
+            return;
+        }
+        String advice = FailureAdvice.of(command, directory.member().clusterId(), settings.name("skipEntry"));
+        lifecycle.stop(new StopReason(StopReason.Kind.FAILED, advice, cause));
     }
 
     private NodeConfig config(ClusterFile file) {

@@ -80,5 +80,8 @@ public final class CallKind {
     /** Raises the version that the cluster requires. */
     public static final int REQUIRE_VERSION = 51;
 
+    /** Prepares the receiver for a verification, or returns its progress and its state's digest. */
+    public static final int DIGEST = 40;
+
     private CallKind() {}
 }

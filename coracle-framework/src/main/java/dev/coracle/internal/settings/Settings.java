@@ -116,6 +116,8 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
     /** A cluster whose calls do not stop this member from founding its own; 0 for none. */
     public long ignoreCluster;
 
+    public List<EntryName> skippedEntries = List.of();
+
     public StorageObserver storageObserver = StorageObserver.NONE;
 
     public final List<RaftListener> listeners = new ArrayList<>();

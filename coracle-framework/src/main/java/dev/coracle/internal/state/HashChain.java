@@ -25,6 +25,7 @@ public final class HashChain {
     private static final int ENTRY = 1;
     private static final int CONFIGURATION = 2;
     private static final int UNCERTAIN_ENTRY = 3;
+    private static final int SKIPPED_ENTRY = 4;
 
     /**
      * The chain at one index.
@@ -97,6 +98,11 @@ public final class HashChain {
      */
     void addUncertain(long newIndex, long term, byte[] data) {
         add(newIndex, term, UNCERTAIN_ENTRY, data);
+    }
+
+    /** Adds an entry whose command was skipped, so that members that applied it differ. Applier thread only. */
+    void addSkipped(long newIndex, long term, byte[] data) {
+        add(newIndex, term, SKIPPED_ENTRY, data);
     }
 
     /** Adds a configuration change. Applier thread only. */

@@ -50,6 +50,14 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
         }
     }
 
+    /** Receives the marks of verifications, on the applier thread. */
+    public interface MarkListener {
+        void onMark(long index, long nonce);
+    }
+
+    /** No session has this index. An entry that closes it is the mark of a verification. */
+    public static final long MARK_SESSION = 0;
+
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
     private final StateMachine<C, R> machine;
@@ -57,12 +65,16 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
     private final Function<R, byte[]> encodeResult;
     private final Sessions sessions = new Sessions();
     private final HashChain hash = new HashChain();
+    private final SkippedEntries skips = new SkippedEntries();
+    private final CommandTracker tracker = new CommandTracker();
     private final @Nullable EntryFormatter<C> formatter;
     private final @Nullable Supplier<String> stateText;
     private final LogFormat format;
     private final boolean olderMembers;
     private volatile Membership membership = Membership.NONE;
     private Consumer<Membership> onMembership = members -> {};
+    private MarkListener marks = (index, nonce) -> {};
+    private long lastSkippedIndex;
 
     /**
      * @param stateText formats the machine's state; null if the state must not be logged
@@ -88,6 +100,19 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
     /** The rolling hash of the applied entries. */
     public HashChain hash() {
         return hash;
+    }
+
+    public SkippedEntries skips() {
+        return skips;
+    }
+
+    public CommandTracker tracker() {
+        return tracker;
+    }
+
+    /** Called before the applier runs. */
+    public void onMark(MarkListener listener) {
+        marks = listener;
     }
 
     /** Whether some members may run a version without client sessions. */
@@ -127,18 +152,23 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
 
     @Override
     public @Nullable Object apply(long index, long term, byte[] data, byte @Nullable [] context) {
-        Object result = apply(format.entryInfo(index, context), term, data);
-        format.applied(context, result);
-        return result;
-    }
-
-    private @Nullable Object apply(EntryInfo entry, long term, byte[] data) {
-        long index = entry.index();
-        if (sessions.isExpiryUncertain()) {
+        boolean uncertain = sessions.isExpiryUncertain();
+        Object result = applyEntry(format.entryInfo(index, context), data);
+        // Hashed afterwards: a member that stops at this entry must not outvote those that skip it.
+        if (index == lastSkippedIndex) {
+            hash.addSkipped(index, term, data);
+        } else if (uncertain) {
             hash.addUncertain(index, term, data);
         } else {
             hash.add(index, term, data);
         }
+        skips.appliedTo(index);
+        format.applied(context, result);
+        return result;
+    }
+
+    private @Nullable Object applyEntry(EntryInfo entry, byte[] data) {
+        long index = entry.index();
         Envelope envelope;
         try {
             envelope = format.decode(data);
@@ -178,6 +208,9 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
         }
         if (envelope instanceof Envelope.CloseSession close) {
             sessions.close(close.session());
+            if (close.session().index() == MARK_SESSION) {
+                marks.onMark(index, close.session().nonce());
+            }
             return null;
         }
         throw Check.unreachable("unhandled envelope type");
@@ -220,6 +253,25 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
     }
 
     private R apply(EntryInfo entry, byte[] payload) {
+        if (skips.take(entry.index())) {
+            lastSkippedIndex = entry.index();
+            // A session records the refusal, so retries of the command do not reach the state machine either.
+            throw new CommandRefusedException("an operator has skipped the command, at entry " + entry.index());
+        }
+        C command = null;
+        tracker.begin(entry.index());
+        try {
+            command = decode(entry, payload);
+            return machine.apply(command, entry);
+        } catch (Throwable thrown) {
+            tracker.threw(command, thrown);
+            throw thrown;
+        } finally {
+            tracker.end();
+        }
+    }
+
+    private C decode(EntryInfo entry, byte[] payload) {
         C command;
         try {
             command = commands.decode(payload);
@@ -236,7 +288,7 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
                     () -> formatter != null ? formatter.format(command) : payload.length + " bytes");
             LOG.debug("apply {}: {}", entry.index(), text);
         }
-        return machine.apply(command, entry);
+        return command;
     }
 
     @Override
@@ -286,6 +338,7 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
                 "the members of the snapshot at %d do not match its configuration",
                 metadata.index());
         machine.restore(data);
+        skips.restoredTo(metadata.index());
         sessions.restore(head.sessions());
         HashChain.Point point = head.hash();
         // Without a hash a new chain starts here, which cannot be compared with chains that started earlier.

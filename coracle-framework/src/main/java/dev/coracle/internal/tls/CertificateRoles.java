@@ -60,6 +60,7 @@ public record CertificateRoles(List<String> names, String objection) {
             CallKind.STATUS,
             CallKind.SNAPSHOT,
             CallKind.BACKUP,
+            CallKind.DIGEST,
             CallKind.TRANSFER,
             CallKind.REMOVE,
             CallKind.CHANGE_ROLES,

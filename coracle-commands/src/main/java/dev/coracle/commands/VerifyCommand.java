@@ -1,0 +1,41 @@
+package dev.coracle.commands;
+
+import dev.coracle.ClusterClient;
+import dev.coracle.Verification;
+import java.io.PrintWriter;
+import java.time.Duration;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** The command {@code cluster verify}. */
+@Command(
+        name = "verify",
+        description = "Compares the members' states at one index, and names those that differ. Stops nobody.",
+        exitCodeListHeading = "%nExit status:%n",
+        exitCodeList = {"0:all members agree", "1:a member differs or cannot be compared", "2:wrong arguments"})
+final class VerifyCommand extends ClusterOperations.Operation {
+    @Option(
+            names = "--timeout",
+            paramLabel = "SECONDS",
+            defaultValue = "600",
+            description = "How long the members may take to write their states (default: ${DEFAULT-VALUE}).")
+    private int seconds;
+
+    @Override
+    int run(ClusterClient client, PrintWriter out) {
+        if (seconds < 1) {
+            throw new IllegalArgumentException("--timeout: " + seconds + " must be at least 1");
+        }
+        Verification result = RunningCluster.await(client.verify(Duration.ofSeconds(seconds)));
+        result.digests().forEach((id, digest) -> out.println(ClusterTable.name(id) + "  " + digest));
+        if (!result.problems().isEmpty()) {
+            result.problems().forEach(out::println);
+            return 1;
+        }
+        out.println("all members agree at index " + result.index());
+        if (!result.pinningChecked()) {
+            out.println("no command was applied meanwhile: repeat under load to check that snapshots are pinned");
+        }
+        return 0;
+    }
+}

@@ -1,0 +1,24 @@
+package dev.coracle.internal.settings;
+
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** One entry of one cluster's log, written as {@code CLUSTER:INDEX}. */
+public record EntryName(long clusterId, long index) {
+    private static final Pattern FORMAT = Pattern.compile("(\\p{XDigit}{1,16}):([1-9]\\d{0,17})");
+
+    /** @throws IllegalArgumentException naming the setting, if the text is malformed */
+    public static EntryName parse(String setting, String text) {
+        Matcher parts = FORMAT.matcher(text);
+        if (!parts.matches()) {
+            throw new IllegalArgumentException(setting + ": \"" + text + "\" must be CLUSTER:INDEX, a hexadecimal"
+                    + " cluster id and an index above 0; copy it from the error of the stopped member");
+        }
+        return new EntryName(Long.parseUnsignedLong(parts.group(1), 16), Long.parseLong(parts.group(2)));
+    }
+
+    @Override
+    public String toString() {
+        return Long.toHexString(clusterId) + ":" + index;
+    }
+}

@@ -1,0 +1,51 @@
+package dev.coracle.internal.verify;
+
+import dev.coracle.Verification;
+import dev.coracle.internal.base.Ids;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+
+/** Turns the members' final replies into a {@link Verification}. */
+final class Comparison {
+    private Comparison() {}
+
+    static Verification of(Map<Long, DigestReply> replies) {
+        // A retry can append the mark twice. A member that a snapshot took past the first one pins at the second.
+        long index = replies.values().stream()
+                .filter(reply -> reply.stage() == DigestReply.Stage.DONE)
+                .mapToLong(DigestReply::index)
+                .min()
+                .orElse(0);
+        Map<Long, String> digests = Ids.byId();
+        Map<Long, String> missing = Ids.byId();
+        replies.forEach((id, reply) -> {
+            if (reply.stage() != DigestReply.Stage.DONE) {
+                missing.put(id, reply.text());
+            } else if (reply.index() != index) {
+                missing.put(id, "it pinned its state at another index; try again");
+            } else {
+                digests.put(id, reply.text());
+                reply.members().stream()
+                        .filter(other -> !replies.containsKey(other))
+                        .forEach(other -> missing.put(other, "it has just joined; try again"));
+            }
+        });
+        List<Long> differing = digests.keySet().stream()
+                .filter(id -> 2 * Collections.frequency(digests.values(), digests.get(id)) <= digests.size())
+                .toList();
+        List<String> problems = new ArrayList<>();
+        for (long id : differing) {
+            problems.add(Ids.nameOf(id) + " differs at index " + index
+                    + (differing.size() < digests.size()
+                            ? " from the majority"
+                            : ", and no majority agrees on a state"));
+        }
+        // The reason may quote an exception of the application.
+        missing.forEach((id, reason) ->
+                problems.add(Ids.nameOf(id) + " cannot be compared: " + reason.replaceAll("\\p{Cc}", " ")));
+        boolean pinningChecked = replies.values().stream().anyMatch(DigestReply::pinningChecked);
+        return new Verification(index, digests, differing, pinningChecked, problems);
+    }
+}

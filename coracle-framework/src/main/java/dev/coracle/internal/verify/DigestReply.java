@@ -1,0 +1,51 @@
+package dev.coracle.internal.verify;
+
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import java.util.List;
+
+/**
+ * The reply to {@code CallKind.DIGEST}: one member's progress.
+ *
+ * @param text the digest if done, or the reason for a failure
+ * @param index the index of the mark, if done
+ * @param members the ids of all members at that index, if done
+ */
+record DigestReply(Stage stage, String text, long index, List<Long> members, boolean pinningChecked) {
+    enum Stage {
+        WAITING,
+        WRITING,
+        DONE,
+        FAILED
+    }
+
+    /** Indexed by the number on the wire. */
+    private static final List<Stage> STAGES = List.of(Stage.WAITING, Stage.WRITING, Stage.DONE, Stage.FAILED);
+
+    static final DigestReply WAITING = new DigestReply(Stage.WAITING, "", 0, List.of(), false);
+    static final DigestReply WRITING = new DigestReply(Stage.WRITING, "", 0, List.of(), false);
+
+    static DigestReply failed(String reason) {
+        return new DigestReply(Stage.FAILED, reason, 0, List.of(), false);
+    }
+
+    byte[] encode() {
+        return new ByteWriter()
+                .int8(STAGES.indexOf(stage))
+                .text(text)
+                .int64(index)
+                .ids(members)
+                .bool(pinningChecked)
+                .toByteArray();
+    }
+
+    /** Ignores trailing bytes, which later versions may add. */
+    static DigestReply decode(byte[] bytes) throws MalformedException {
+        ByteReader in = new ByteReader(bytes);
+        int stage = in.int8("stage");
+        ByteReader.require(stage < STAGES.size(), "stage", stage + " is not known here");
+        return new DigestReply(
+                STAGES.get(stage), in.text("text"), in.int64("index"), in.ids("members"), in.bool("pinningChecked"));
+    }
+}

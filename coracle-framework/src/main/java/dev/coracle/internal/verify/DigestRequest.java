@@ -1,0 +1,30 @@
+package dev.coracle.internal.verify;
+
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+
+/**
+ * The request of {@code CallKind.DIGEST}.
+ *
+ * @param member the intended receiver; another member may have taken its address
+ * @param nonce identifies the verification and its mark in the log
+ * @param prepare true to make the receiver expect the mark; false to ask for its progress
+ * @param leftNanos the time until the verification's deadline
+ */
+record DigestRequest(long member, long nonce, boolean prepare, long leftNanos) {
+    byte[] encode() {
+        return new ByteWriter()
+                .int64(member)
+                .int64(nonce)
+                .bool(prepare)
+                .int64(leftNanos)
+                .toByteArray();
+    }
+
+    /** Ignores trailing bytes, which later versions may add. */
+    static DigestRequest decode(byte[] bytes) throws MalformedException {
+        ByteReader in = new ByteReader(bytes);
+        return new DigestRequest(in.int64("member"), in.int64("nonce"), in.bool("prepare"), in.int64("leftNanos"));
+    }
+}

@@ -1,0 +1,170 @@
+package dev.coracle.internal.verify;
+
+import dev.coracle.Caller;
+import dev.coracle.Member;
+import dev.coracle.SessionId;
+import dev.coracle.Verification;
+import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.command.CloseSessionTask;
+import dev.coracle.internal.request.Attempt;
+import dev.coracle.internal.request.PendingRequests;
+import dev.coracle.internal.request.Route;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.Calls;
+import dev.coracle.internal.state.Replica;
+import dev.coracle.node.Reply;
+import dev.coracle.transport.grpc.CallException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs one verification, from a member or a client: prepares each member, appends a mark at which they all pin their
+ * state, and polls for the digests. The mark closes a session that cannot exist, so released leaders accept it and released
+ * members apply it without effect.
+ */
+public final class Verifier {
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+    private final PendingRequests requests;
+    private final Route route;
+    private final Caller caller;
+    private final @Nullable LocalDigest local;
+    private final long clusterId;
+    private final long deadlineNanos;
+    /** How long a member may be silent or behind the mark, and the mark may take. Leaves time for the later steps. */
+    private final long patienceNanos;
+    /** Only has to differ from those of other verifications. */
+    private final long nonce;
+
+    /**
+     * @param local the verifying member's own part; null on a client
+     * @param clusterId as for {@link Calls#send}
+     */
+    public Verifier(
+            PendingRequests requests, Caller caller, @Nullable LocalDigest local, long clusterId, long deadlineNanos) {
+        this.requests = requests;
+        this.route = requests.route();
+        this.caller = caller;
+        this.local = local;
+        this.clusterId = clusterId;
+        this.deadlineNanos = deadlineNanos;
+        this.patienceNanos = Math.min(requests.deadline(requests.timeout()) - route.nanoTime(), leftNanos() / 2);
+        this.nonce = route.nanoTime();
+    }
+
+    /** Fails only if the mark cannot be committed, or this side stops. */
+    public void run(List<Member> members, Reply<Verification> reply) {
+        Consumer<Map<Long, DigestReply>> report = replies -> {
+            if (route.hasStopped()) {
+                reply.failed(route.notRunning());
+            } else {
+                reply.done(Comparison.of(replies));
+            }
+        };
+        askAll(members, member -> ask(member, true).exceptionally(Verifier::failure), prepared -> {
+            if (!prepared.containsValue(DigestReply.WAITING)) {
+                report.accept(prepared);
+                return;
+            }
+            Reply<Done> collect = Replies.onDone(
+                    reply,
+                    done -> askAll(
+                            members,
+                            member -> {
+                                CompletableFuture<DigestReply> result = new CompletableFuture<>();
+                                onReply(
+                                        member,
+                                        Objects.requireNonNull(prepared.get(member.id())),
+                                        route.nanoTime(),
+                                        result);
+                                return result;
+                            },
+                            report));
+            CloseSessionTask mark = new CloseSessionTask(new SessionId(Replica.MARK_SESSION, nonce));
+            new Attempt<>(route, mark, route.nanoTime() + Math.min(patienceNanos, leftNanos()), collect).begin();
+        });
+    }
+
+    private static void askAll(
+            List<Member> members,
+            Function<Member, CompletableFuture<DigestReply>> ask,
+            Consumer<Map<Long, DigestReply>> next) {
+        Map<Long, DigestReply> replies = Collections.synchronizedMap(Ids.byId());
+        var unused = CompletableFuture.allOf(members.stream()
+                        .map(member -> ask.apply(member).thenAccept(reply -> replies.put(member.id(), reply)))
+                        .toArray(CompletableFuture[]::new))
+                .thenRun(() -> next.accept(replies));
+    }
+
+    /** @param sinceNanos when the mark was committed, or the member was last seen writing */
+    private void onReply(Member member, DigestReply reply, long sinceNanos, CompletableFuture<DigestReply> result) {
+        switch (reply.stage()) {
+            case DONE, FAILED -> result.complete(reply);
+            case WRITING ->
+                poll(
+                        member,
+                        DigestReply.failed("it has not written its snapshot in time; raise the timeout"),
+                        route.nanoTime(),
+                        result);
+            case WAITING ->
+                poll(
+                        member,
+                        DigestReply.failed("it is behind, or has caught up by a snapshot; try again"),
+                        sinceNanos,
+                        result);
+        }
+    }
+
+    /** Asks again after a pause, or gives up with {@code otherwise}. */
+    private void poll(Member member, DigestReply otherwise, long sinceNanos, CompletableFuture<DigestReply> result) {
+        if (route.hasStopped() || leftNanos() <= 2 * POLL_NANOS || route.nanoTime() - sinceNanos > patienceNanos) {
+            result.complete(otherwise);
+            return;
+        }
+        route.schedule(
+                () -> {
+                    var unused = ask(member, false).whenComplete((reply, error) -> {
+                        if (error == null) {
+                            onReply(member, reply, sinceNanos, result);
+                        } else {
+                            poll(member, failure(error), sinceNanos, result);
+                        }
+                    });
+                },
+                POLL_NANOS);
+    }
+
+    private CompletableFuture<DigestReply> ask(Member member, boolean prepare) {
+        DigestRequest request = new DigestRequest(member.id(), nonce, prepare, leftNanos());
+        if (local != null && local.id() == member.id()) {
+            return CompletableFuture.completedFuture(local.answer(request));
+        }
+        Duration timeout = Duration.ofNanos(Math.max(1, Math.min(patienceNanos / 2, request.leftNanos())));
+        return Calls.send(caller, clusterId, member.address(), CallKind.DIGEST, request.encode(), timeout)
+                .thenApply(Calls.decoding(member.address(), DigestReply::decode));
+    }
+
+    private static DigestReply failure(Throwable error) {
+        String text = Calls.text(error);
+        if (!Calls.is(CallException.Kind.REFUSED, error)) {
+            return DigestReply.failed("it does not answer: " + text);
+        }
+        // Released members have no code for an unknown call. With certificate roles they take it for a member's call.
+        boolean older = text.contains("request of kind " + CallKind.DIGEST) || text.contains("is not that of a member");
+        return DigestReply.failed(older ? "it runs an older version of Coracle" : "it refuses: " + text);
+    }
+
+    private long leftNanos() {
+        return deadlineNanos - route.nanoTime();
+    }
+}
