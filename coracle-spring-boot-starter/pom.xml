@@ -72,6 +72,7 @@
             <goals><goal>test</goal></goals>
             <configuration>
               <reportNameSuffix>spring-boot-4</reportNameSuffix>
+              <excludes><exclude>**/*LongTest.java</exclude><exclude>**/*$*</exclude></excludes>
               <classpathDependencyExcludes combine.self="override">
                 <classpathDependencyExclude>org.springframework:*</classpathDependencyExclude>
                 <classpathDependencyExclude>org.springframework.boot:*</classpathDependencyExclude>

@@ -55,6 +55,7 @@ import org.springframework.util.unit.DataSize;
  *     has no web server.
  * @param olderMembers Whether members of a version before client sessions may take part, during an upgrade.
  * @param applicationVersion Version of the application, raised with each release that adds or changes commands. Default 0.
+ * @param acceptCodecShape Lets the member start although its records changed incompatibly: the value that the error names.
  * @param certificateRoles Whether others may do only what their certificates say: as members, clients or administrators.
  * @param ssl How the members encrypt what they send to each other. Without it, they do not.
  * @param client A client for an application that is not a member.
@@ -93,6 +94,7 @@ record RaftProperties(
         @DefaultValue("true") boolean daemonThreads,
         @DefaultValue("false") boolean olderMembers,
         @Nullable Integer applicationVersion,
+        @Nullable String acceptCodecShape,
         @DefaultValue("false") boolean certificateRoles,
         @Nullable Ssl ssl,
         @Nullable Client client) {
@@ -142,6 +144,7 @@ record RaftProperties(
         set(replaces, builder::replaces);
         set(ignoreCluster, builder::ignoreCluster);
         set(applicationVersion, builder::applicationVersion);
+        set(acceptCodecShape, builder::acceptCodecShape);
         set(clusterName, builder::clusterName);
         set(dialect, builder::dialect);
         set(priority, builder::priority);

@@ -2,6 +2,7 @@ package dev.coracle.spring;
 
 import dev.coracle.TlsManagers;
 import java.util.function.Consumer;
+import org.slf4j.LoggerFactory;
 import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.boot.ssl.SslManagerBundle;
@@ -12,7 +13,7 @@ final class Tls {
     private Tls() {}
 
     /**
-     * The managers of a bundle, which follow its updates. Spring logs an update that is refused.
+     * The managers of a bundle, which follow its updates.
      *
      * @throws IllegalArgumentException if the bundle lacks a part. Without a trust store of its own it would let in everybody
      *     with a certificate of one of the authorities that the JVM trusts.
@@ -23,8 +24,17 @@ final class Tls {
         // Bundles never change before Spring Boot 3.2.
         if (ClassUtils.hasMethod(SslBundles.class, "addBundleUpdateHandler", String.class, Consumer.class)) {
             bundles.addBundleUpdateHandler(name, bundle -> {
-                SslManagerBundle next = managers(name, bundle);
-                tls.update(next.getKeyManagers(), next.getTrustManagers());
+                try {
+                    SslManagerBundle next = managers(name, bundle);
+                    tls.update(next.getKeyManagers(), next.getTrustManagers());
+                } catch (IllegalArgumentException | IllegalStateException e) {
+                    // Throwing would keep the update from the bundle's other users.
+                    LoggerFactory.getLogger(Tls.class)
+                            .warn(
+                                    "the update of SSL bundle {} is ignored; the previous certificates stay in use: {}",
+                                    name,
+                                    e.getMessage());
+                }
             });
         }
         return tls;
