@@ -94,6 +94,15 @@ class ClusterOperationsTest {
     }
 
     @Test
+    void theMostTellingFailureOfAllAddressesIsReported() {
+        // The last address is down.
+        members.get(1).close();
+        assertThat(run("status", "--cluster-name=blue", "--at=" + members.get(0).raftAddress()))
+                .isOne();
+        assertThat(output).contains("blue");
+    }
+
+    @Test
     void whatIsWrongIsSaidInWords() {
         assertThat(run("replace", "1")).isOne();
         assertThat(output).contains("answers: add the new member first, then remove this one");
@@ -106,7 +115,7 @@ class ClusterOperationsTest {
         assertThat(output)
                 .contains(").replaces(1)", "--replaces 1")
                 .doesNotContain(members.get(0).raftAddress());
-        assertThat(run("watch", "--times=1")).isZero();
+        assertThat(run("watch", "--times=1", "--every=500ms")).isZero();
         assertThat(output).contains("NODE");
         assertThat(run("status", "--at=nonsense")).isEqualTo(2);
         assertThat(output).startsWith("--at: nonsense must be host:port");

@@ -35,10 +35,17 @@ final class ClientSearch {
         private static final long serialVersionUID = 1L;
 
         private final Failure.Kind kind;
+        private final transient List<Throwable> failures;
 
-        NoReplyException(Failure.Kind kind, Throwable lastError) {
-            super(Calls.text(lastError), Calls.cause(lastError));
+        NoReplyException(Failure.Kind kind, Throwable mostTelling, List<Throwable> failures) {
+            super(Calls.text(mostTelling), Calls.cause(mostTelling));
             this.kind = kind;
+            this.failures = failures;
+        }
+
+        /** Whether the call to any address failed with this kind. */
+        boolean includes(CallException.Kind callKind) {
+            return failures.stream().anyMatch(failure -> Calls.is(callKind, failure));
         }
 
         /** {@code NO_LEADER}, unless all addresses refused for a reason that should fail requests immediately. */
@@ -126,7 +133,7 @@ final class ClientSearch {
                 .ifPresent(result::complete);
     }
 
-    private void exhausted(Throwable lastError) {
+    private void exhausted(Throwable mostTelling) {
         useFallback();
         if (result.isDone()) {
             return;
@@ -142,7 +149,8 @@ final class ClientSearch {
             if (error == null) {
                 result.complete(reply);
             } else {
-                result.completeExceptionally(new NoReplyException(failureKind(), lastError));
+                result.completeExceptionally(
+                        new NoReplyException(failureKind(), mostTelling, List.copyOf(failures.values())));
             }
         });
     }

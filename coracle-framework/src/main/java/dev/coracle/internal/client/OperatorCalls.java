@@ -116,7 +116,7 @@ public final class OperatorCalls {
                 () -> find()
                         // A cluster of raft-rs's dialect takes snapshots, but refuses to list its members.
                         .exceptionallyCompose(error -> cluster.acceptsAnyClusterAt(address)
-                                        && endedBy(CallException.Kind.REFUSED, error)
+                                        && failedWith(CallException.Kind.REFUSED, error)
                                 ? CompletableFuture.completedFuture(new MembersReply(0, address, cluster.members()))
                                 : CompletableFuture.failedFuture(error))
                         .thenCompose(found -> takeSnapshot(found.clusterId(), address)
@@ -183,14 +183,15 @@ public final class OperatorCalls {
 
     /** Searches twice if a known cluster times out: one lost or slow reply should not fail the request. */
     private CompletableFuture<MembersReply> find() {
-        return search().exceptionallyCompose(error -> cluster.id() != 0 && endedBy(CallException.Kind.DEADLINE, error)
-                ? search()
-                : CompletableFuture.failedFuture(error));
+        return search().exceptionallyCompose(
+                        error -> cluster.id() != 0 && failedWith(CallException.Kind.DEADLINE, error)
+                                ? search()
+                                : CompletableFuture.failedFuture(error));
     }
 
-    /** Returns whether the last call of a failed search failed with this kind. */
-    private static boolean endedBy(CallException.Kind kind, Throwable error) {
-        return Calls.cause(error).getCause() instanceof CallException last && last.kind() == kind;
+    /** Returns whether any call of a failed search failed with this kind. */
+    private static boolean failedWith(CallException.Kind kind, Throwable error) {
+        return Calls.cause(error) instanceof ClientSearch.NoReplyException search && search.includes(kind);
     }
 
     private CompletableFuture<MembersReply> search() {

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Sends calls, reporting all errors through the future, and classifies those errors. */
@@ -18,6 +19,9 @@ public final class Calls {
     public interface Decoder<T> {
         T decode(byte[] reply) throws MalformedException;
     }
+
+    private static final Pattern DOWN =
+            Pattern.compile("(?i)connection (refused|timed out)|unknown host|no route to host");
 
     private Calls() {}
 
@@ -95,6 +99,26 @@ public final class Calls {
     /** Whether the call failed because a certificate was rejected. */
     public static boolean isUntrusted(Throwable error) {
         return is(CallException.Kind.UNTRUSTED, error);
+    }
+
+    /** Of two failures, the one that says more about what to correct; {@code later} if neither does. */
+    static Throwable moreTelling(@Nullable Throwable earlier, Throwable later) {
+        return earlier != null && rank(earlier) > rank(later) ? earlier : later;
+    }
+
+    private static int rank(Throwable error) {
+        if (!(cause(error) instanceof CallException call)) {
+            // Either the address is invalid, or a member has replied.
+            return cause(error) instanceof IllegalArgumentException ? 0 : 5;
+        }
+        return switch (call.kind()) {
+            case UNTRUSTED -> 6;
+            case REFUSED, OVERLOADED -> call.isOtherCluster() ? 3 : 4;
+            case UNKNOWN_METHOD -> 3;
+            case DEADLINE -> 1;
+            // Unlike a member that is merely down, a broken connection may point to TLS on one side only.
+            case UNREACHABLE -> DOWN.matcher(text(call)).find() ? 0 : 2;
+        };
     }
 
     /** Converts a call's error to a failure, whose certainty says whether the request may have taken effect. */

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Calls addresses in order until one succeeds. The next call starts when the previous one fails or has not replied
@@ -24,6 +25,7 @@ public final class StaggeredCalls<T> {
     // Confined to the worker.
     private int started;
     private int failed;
+    private @Nullable Throwable failure;
 
     private StaggeredCalls(
             World.Worker worker, List<String> addresses, long stepNanos, Function<String, CompletableFuture<T>> call) {
@@ -34,7 +36,7 @@ public final class StaggeredCalls<T> {
     }
 
     /**
-     * Returns the first success, or the last failure if all addresses fail. Calls start, and the future completes, on
+     * Returns the first success, or the most telling failure if all fail. Calls start, and the future completes, on
      * the worker. Once the future is completed or cancelled, no further address is asked.
      */
     public static <T> CompletableFuture<T> first(
@@ -60,8 +62,11 @@ public final class StaggeredCalls<T> {
                         (value, error) -> {
                             if (error == null) {
                                 result.complete(value);
-                            } else if (++failed == addresses.size()) {
-                                result.completeExceptionally(error);
+                                return;
+                            }
+                            failure = Calls.moreTelling(failure, error);
+                            if (++failed == addresses.size()) {
+                                result.completeExceptionally(failure);
                             } else {
                                 start(position + 1);
                             }
