@@ -84,15 +84,6 @@ public record MemberReport(
     }
 
     /**
-     * How many more voters may fail before commits stop; -1 if no leader is known or no majority answers.
-     *
-     * @param reports those of all members
-     */
-    public static int toleratedFailures(List<MemberReport> reports) {
-        return ClusterProblems.toleratedFailures(reports);
-    }
-
-    /**
      * What is wrong with a cluster, a sentence each, the worst first; empty if all is well.
      *
      * @param reports those of all members

@@ -119,6 +119,18 @@ public final class MemberObserver implements StorageObserver, RaftListener {
     }
 
     @Override
+    public void onReplicated(long to, long nanos) {
+        for (PeerMeters each : peerMeters) {
+            each.replicated(to, nanos);
+        }
+    }
+
+    @Override
+    public void onSendFailed(long to) {
+        peerMeters.forEach(peers -> peers.sendFailed(to));
+    }
+
+    @Override
     public void onSnapshotWritten(long nanos, long bytes, boolean failed) {
         for (WorkMeters each : workMeters) {
             each.snapshotWritten(nanos, failed);

@@ -3,10 +3,15 @@ package dev.coracle.metrics;
 import dev.coracle.Member;
 import dev.coracle.RaftStatus;
 import dev.coracle.raft.Status;
+import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
+import io.micrometer.core.instrument.Timer;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.ToDoubleFunction;
 
 /**
@@ -14,9 +19,15 @@ import java.util.function.ToDoubleFunction;
  * {@code _total}, which Prometheus' library gives each counter.
  */
 final class PeerMeters {
+    private record Link(Timer roundTrips, Counter failures) {}
+
     private final long id;
     private final LatestStatus status;
     private final MemberObserver observer;
+    private final MeterRegistry registry;
+    private final Tags tags;
+    private final Map<Long, Link> links = new ConcurrentHashMap<>();
+    private final MultiGauge silent;
     private final MultiGauge lag;
     private final MultiGauge sent;
     private final MultiGauge unsent;
@@ -26,6 +37,13 @@ final class PeerMeters {
         this.id = id;
         this.status = status;
         this.observer = observer;
+        this.registry = registry;
+        this.tags = tags;
+        silent = gauge(
+                "coracle.peer.silent",
+                "On the leader, 1 while another member has not answered for two election timeouts.",
+                registry,
+                tags);
         lag = gauge(
                 "coracle.follower.lag.entries",
                 "On the leader, how many entries another member lacks. A member that stays behind is down, slow or cut off.",
@@ -57,10 +75,19 @@ final class PeerMeters {
     void show(List<Member> members) {
         List<Long> others =
                 members.stream().map(Member::id).filter(other -> other != id).toList();
+        show(silent, "member", others, this::silent);
         show(lag, "member", others, this::lag);
         show(sent, "To", others, observer::sentSnapshots);
         show(unsent, "To", others, observer::unsentSnapshots);
         show(received, "From", others, observer::receivedSnapshots);
+        others.forEach(other -> links.computeIfAbsent(other, this::newLink));
+        links.forEach((member, link) -> {
+            if (!others.contains(member)) {
+                links.remove(member);
+                registry.remove(link.roundTrips);
+                registry.remove(link.failures);
+            }
+        });
     }
 
     private static void show(MultiGauge gauge, String tag, List<Long> members, ToDoubleFunction<Long> value) {
@@ -69,6 +96,42 @@ final class PeerMeters {
                         .map(member -> MultiGauge.Row.of(Tags.of(tag, Long.toUnsignedString(member)), member, value))
                         .toList(),
                 true);
+    }
+
+    private Link newLink(long member) {
+        Tags all = tags.and("member", Long.toUnsignedString(member));
+        return new Link(
+                WorkMeters.timer(
+                        "coracle.peer.round.trip",
+                        "On the leader, from sending entries to a member's acknowledgement: the network and that member's sync.",
+                        all,
+                        registry),
+                Counter.builder("coracle.peer.send.failures")
+                        .description("How often messages to a member were dropped. An outage may count only once.")
+                        .tags(all)
+                        .register(registry));
+    }
+
+    void replicated(long to, long nanos) {
+        Link link = links.get(to);
+        if (link != null) {
+            link.roundTrips.record(nanos, TimeUnit.NANOSECONDS);
+        }
+    }
+
+    void sendFailed(long to) {
+        Link link = links.get(to);
+        if (link != null) {
+            link.failures.increment();
+        }
+    }
+
+    private double silent(long member) {
+        RaftStatus now = status.get();
+        if (now == null || now.leader() != id) {
+            return Double.NaN;
+        }
+        return now.activity().vitals().silentPeers().contains(member) ? 1 : 0;
     }
 
     private double lag(long member) {

@@ -10,14 +10,16 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tag;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.binder.MeterBinder;
+import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Metrics of a member. Those that etcd has, too, have its names, so that dashboards and alerts for etcd work: {@code
- * etcd_server_has_leader}, {@code etcd_disk_wal_fsync_duration_seconds}. The others begin with {@code coracle}. Each one's
+ * Metrics of a member. Those that etcd has, too, have its names, such as {@code
+ * etcd_server_has_leader} and {@code etcd_disk_wal_fsync_duration_seconds}. The others begin with {@code coracle}. Each one's
  * description says what an operator learns from it. What happened before {@link #bindTo} is not in the times.
  *
  * <pre>{@code
@@ -141,9 +143,78 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
                 last -> last.activity().failedReads(),
                 registry);
 
+        bindVitals(registry);
+        bindVersions(registry);
+
         PeerMeters peers = new PeerMeters(raft.id(), status, observer, registry, tags);
         observer.add(new WorkMeters(registry, tags), peers, raft);
         removals.add(() -> observer.remove(peers));
+    }
+
+    private void bindVitals(MeterRegistry registry) {
+        gauge(
+                "coracle.voters",
+                "The voters of the cluster, whether they run or not.",
+                now -> now.configuration().voters().size(),
+                Double.NaN,
+                registry);
+        gauge(
+                "coracle.tolerated.failures",
+                "On the leader, how many more voters may fail. Voters that are silent or store entries late count as failed.",
+                now -> ifKnown(now.activity().vitals().toleratedFailures()),
+                Double.NaN,
+                registry);
+        gauge(
+                "coracle.oldest.unapplied.age.seconds",
+                "How long the oldest committed entry has been waiting to be applied. It grows while the state machine hangs.",
+                now -> now.activity().vitals().unappliedAge().toMillis() / 1e3,
+                Double.NaN,
+                registry);
+        gauge(
+                "coracle.disk.free.bytes",
+                "The free space on the disk of the log.",
+                now -> ifKnown(now.activity().vitals().usableBytes()),
+                Double.NaN,
+                registry);
+        gauge(
+                "coracle.certificate.expiry.timestamp.seconds",
+                "When this member's certificate or one of its signers expires, in seconds since 1970.",
+                now -> ifKnown(
+                        raft.certificateExpiry().map(Instant::getEpochSecond).orElse(-1L)),
+                Double.NaN,
+                registry);
+    }
+
+    private static double ifKnown(long value) {
+        return value < 0 ? Double.NaN : (double) value;
+    }
+
+    private void bindVersions(MeterRegistry registry) {
+        Module module = Raft.class.getModule();
+        Optional<String> version = module.isNamed()
+                ? module.getDescriptor().rawVersion()
+                : Optional.ofNullable(Raft.class.getPackage().getImplementationVersion());
+        add(
+                registry,
+                Gauge.builder("coracle.version.info", () -> 1)
+                        .description(
+                                "Always 1. The tags have this member's versions of Coracle and of the application.")
+                        .tags(tags)
+                        .tag("framework.version", version.orElse("unknown"))
+                        .tag("application.version", Integer.toString(raft.applicationVersion()))
+                        .register(registry));
+        gauge(
+                "coracle.application.version.lowest",
+                "The lowest application version among the members. Commands of a higher one are refused.",
+                now -> raft.lowestApplicationVersion(),
+                Double.NaN,
+                registry);
+        gauge(
+                "coracle.application.version.required",
+                "The application version that the cluster's data needs. A member cannot be rolled back below it.",
+                now -> raft.requiredApplicationVersion(),
+                Double.NaN,
+                registry);
     }
 
     /** @param otherwise the value when the member has stopped, or does not answer */

@@ -56,7 +56,7 @@ final class WorkMeters {
                 .register(registry);
     }
 
-    private static Timer timer(String name, String description, Tags tags, MeterRegistry registry) {
+    static Timer timer(String name, String description, Tags tags, MeterRegistry registry) {
         return Timer.builder(name)
                 .description(description)
                 .tags(tags)

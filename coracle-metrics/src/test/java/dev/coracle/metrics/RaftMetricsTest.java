@@ -13,6 +13,7 @@ import dev.coracle.junit.RaftClusterExtension;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.InputStream;
+import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -82,6 +83,13 @@ class RaftMetricsTest {
             assertThat(scrape.value("etcd_server_proposals_pending")).isZero();
             assertThat(scrape.value("etcd_server_proposals_failed_total", "kind", "overloaded"))
                     .isZero();
+            assertThat(scrape.value("coracle_voters")).isEqualTo(3);
+            assertThat(Double.isNaN(scrape.value("coracle_tolerated_failures"))).isEqualTo(member != leader);
+            assertThat(scrape.value("coracle_oldest_unapplied_age_seconds")).isNotNegative();
+            assertThat(scrape.value("coracle_certificate_expiry_timestamp_seconds"))
+                    .isNaN();
+            assertThat(registries.get(member).scrape())
+                    .contains("coracle_version_info{application_version=\"0\",framework_version=");
             assertThat(scrape.value("coracle_lag_entries")).isNotNegative();
             assertThat(scrape.value("coracle_log_entries"))
                     .isBetween(
@@ -96,6 +104,8 @@ class RaftMetricsTest {
             for (Raft<Long, Long, Sum> other : cluster.members()) {
                 if (other != member) {
                     String id = Long.toUnsignedString(other.id());
+                    assertThat(scrape.value("coracle_peer_silent", "member", id))
+                            .isEqualByComparingTo(member == leader ? 0 : Double.NaN);
                     double lag = scrape.value("coracle_follower_lag_entries", "member", id);
                     assertThat(Double.isNaN(lag)).isEqualTo(member != leader);
                     assertThat(scrape.value("etcd_network_snapshot_send_failures", "To", id))
@@ -119,6 +129,8 @@ class RaftMetricsTest {
         observer.onSnapshotWritten(1_000, 0, true);
         observer.onSnapshotSent(other, true);
         observer.onSnapshotReceived(other);
+        observer.onSendFailed(other);
+        observer.onReplicated(other, 1_000);
 
         Scrape scrape = scrape(member);
         String id = Long.toUnsignedString(other);
@@ -128,6 +140,10 @@ class RaftMetricsTest {
                 .isEqualTo(1);
         assertThat(scrape.value("etcd_network_snapshot_receive_success", "From", id))
                 .isEqualTo(1);
+        assertThat(scrape.value("coracle_peer_send_failures_total", "member", id))
+                .isPositive();
+        assertThat(scrape.value("coracle_peer_round_trip_seconds", "member", id))
+                .isPositive();
         assertThat(scrape.value("etcd_disk_wal_fsync_duration_seconds")).isEqualTo(1);
         assertThat(scrape.value("etcd_disk_wal_write_bytes_total")).isEqualTo(100);
         assertThat(scrape.value("coracle_snapshot_save_failures_total")).isEqualTo(1);
@@ -165,17 +181,17 @@ class RaftMetricsTest {
     }
 
     @Test
-    void areAllThatTheDashboardAsksFor() throws Exception {
+    void areAllThatTheDashboardAndTheAlertsAskFor() throws Exception {
         JsonNode dashboard;
         try (InputStream in = RaftMetrics.class.getResourceAsStream("grafana-dashboard.json")) {
             dashboard = new ObjectMapper().readTree(in);
         }
         List<String> asked = new ArrayList<>();
-        dashboard
-                .findValuesAsText("expr")
-                .forEach(expression -> METRIC.matcher(expression)
-                        .results()
-                        .forEach(found -> asked.add(found.group().replaceFirst("_(bucket|sum)$", ""))));
+        List<String> expressions = new ArrayList<>(dashboard.findValuesAsText("expr"));
+        expressions.add(Files.readString(AlertRulesTest.RULES));
+        expressions.forEach(expression -> METRIC.matcher(expression)
+                .results()
+                .forEach(found -> asked.add(found.group().replaceFirst("_(bucket|sum)$", ""))));
         assertThat(asked).hasSizeGreaterThan(20);
         assertThat(scrape(cluster.any()).names()).containsAll(asked);
     }

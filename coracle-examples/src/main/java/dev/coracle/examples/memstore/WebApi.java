@@ -24,6 +24,13 @@ import io.javalin.http.NotFoundResponse;
 import io.javalin.router.Endpoint;
 import io.javalin.util.JavalinLogger;
 import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
+import io.micrometer.core.instrument.binder.jvm.JvmInfoMetrics;
+import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
+import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
+import io.micrometer.core.instrument.binder.system.FileDescriptorMetrics;
+import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
+import io.micrometer.core.instrument.binder.system.UptimeMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
@@ -35,6 +42,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.StringJoiner;
@@ -128,6 +136,7 @@ final class WebApi implements AutoCloseable {
                     + " POST /snapshot, /leave, /leave_joint, /campaign, /transfer_leader/{id},"
                     + " /demote/{term}/{leader_id}, /log/{levels}";
 
+    private final JvmGcMetrics garbageCollections = new JvmGcMetrics();
     private final Semaphore requests;
     private final Javalin javalin;
     private final WebSettings settings;
@@ -182,6 +191,15 @@ final class WebApi implements AutoCloseable {
         Gauge.builder("memstore_state_bytes", store, map -> map.pin().heapBytes())
                 .description("About how much memory the entries take; --max-state-bytes limits it")
                 .register(registry);
+        List.of(
+                        new JvmInfoMetrics(),
+                        new JvmMemoryMetrics(),
+                        garbageCollections,
+                        new JvmThreadMetrics(),
+                        new ProcessorMetrics(),
+                        new FileDescriptorMetrics(),
+                        new UptimeMetrics())
+                .forEach(meters -> meters.bindTo(registry));
         monitoring = new MonitoringEndpoints(member, registry::scrape);
         statusPage = new StatusPage(member, observer);
         raft = member;
@@ -190,6 +208,7 @@ final class WebApi implements AutoCloseable {
     /** Stops listening, and waits a little for the requests that are under way. */
     @Override
     public void close() {
+        garbageCollections.close();
         try {
             javalin.stop();
         } catch (RuntimeException e) {

@@ -399,6 +399,8 @@ class WebApiTest {
         assertThat(get("/health/ready").status()).isEqualTo(200);
         assertThat(get("/metrics").text())
                 .contains("\netcd_server_has_leader 1.0\n")
+                .contains("\njvm_memory_used_bytes{", "\njvm_gc_", "\nprocess_uptime_seconds ")
+                .containsPattern("\ncoracle_disk_free_bytes [1-9]")
                 .containsPattern("\nmemstore_state_bytes [1-9]");
     }
 

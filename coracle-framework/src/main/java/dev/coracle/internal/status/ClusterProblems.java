@@ -35,21 +35,6 @@ public final class ClusterProblems {
         return List.copyOf(problems.found);
     }
 
-    /** The spare voters among those that answer, or fewer if the leader says so. */
-    public static int toleratedFailures(List<MemberReport> reports) {
-        List<MemberReport> voters =
-                reports.stream().filter(ClusterProblems::isVoter).toList();
-        int spare = (int) voters.stream()
-                        .filter(report -> report.isAnswered() || report.isOld())
-                        .count()
-                - (voters.size() / 2 + 1);
-        if (spare < 0 || reports.stream().allMatch(report -> report.leader() == 0)) {
-            return -1;
-        }
-        int byLeader = leaderVitals(reports).toleratedFailures();
-        return byLeader < 0 ? spare : Math.min(spare, byLeader);
-    }
-
     private static Vitals leaderVitals(List<MemberReport> reports) {
         return reports.stream()
                 .filter(report -> report.leader() == report.member().id())

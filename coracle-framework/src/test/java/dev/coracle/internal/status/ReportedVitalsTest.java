@@ -34,20 +34,6 @@ class ReportedVitalsTest {
     @Test
     void revealAMemberThatOnlyTheLeaderMisses() throws Exception {
         List<MemberReport> reports = List.of(report(1, OLDER + VITALS), report(2, OLDER), report(3, OLDER));
-        assertThat(MemberReport.toleratedFailures(reports)).isZero();
         assertThat(MemberReport.problems(reports)).anyMatch(problem -> problem.startsWith("node 3 runs, but"));
-    }
-
-    @Test
-    void areNotNeededToCountToleratedFailures() throws Exception {
-        MemberReport leader = report(1, OLDER);
-        MemberReport second = StatusCall.silent(Member.voter(2, "host:2"), "down");
-        MemberReport third = StatusCall.silent(Member.voter(3, "host:3"), "down");
-        assertThat(MemberReport.toleratedFailures(List.of(leader, report(2, OLDER), report(3, OLDER))))
-                .isOne();
-        assertThat(MemberReport.toleratedFailures(List.of(leader, report(2, OLDER), third)))
-                .isZero();
-        assertThat(MemberReport.toleratedFailures(List.of(leader, second, third)))
-                .isEqualTo(-1);
     }
 }

@@ -1,0 +1,81 @@
+# Alerts for Coracle clusters. List this file under `rule_files`, and scrape each cluster as a job of its own.
+#
+# Only the leader measures the other members, so those rules aggregate by job and survive a change of leader.
+# `and … coracle_version_info` keeps a rule from matching etcd or other programs.
+groups:
+  - name: coracle
+    rules:
+      - alert: CoracleClusterDown
+        expr: count by (job) (last_over_time(coracle_version_info[1d])) unless on (job) coracle_version_info
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "No member of {{ $labels.job }} can be scraped. This alert ends by itself after a day."
+      - alert: CoracleNoLeader
+        expr: etcd_server_has_leader == 0 and on (job, instance) coracle_version_info
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} knows no leader: it has stopped, is cut off, or a majority is down."
+      - alert: CoracleMemberSilent
+        expr: max by (job, member) (coracle_peer_silent == 1)
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Node {{ $labels.member }} of {{ $labels.job }} does not answer the leader. Start or replace it."
+      - alert: CoracleNoSpareVoter
+        # Clusters of one or two voters never have one.
+        expr: max by (job) (coracle_tolerated_failures == 0 and coracle_voters >= 3)
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "One more failure stops {{ $labels.job }}. Run `coracle cluster status`."
+      - alert: CoracleMemberBehind
+        expr: max by (job, member) (coracle_follower_lag_entries > 10000)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Node {{ $labels.member }} of {{ $labels.job }} lacks more than 10,000 entries."
+      - alert: CoracleApplyStalled
+        expr: coracle_oldest_unapplied_age_seconds > 30
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} applies entries more than 30 s late. Read its log."
+      - alert: CoracleFrequentElections
+        expr: max by (job) (increase(etcd_server_leader_changes_seen_total[15m]) > 4 and on (job, instance) coracle_version_info)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The leader of {{ $labels.job }} keeps changing. Check network, disks and JVM pauses."
+      - alert: CoracleDiskNearlyFull
+        expr: coracle_disk_free_bytes < 2 ^ 30
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has less than 1 GiB of free disk space."
+      - alert: CoracleDiskSlow
+        expr: >-
+          histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m])) > 0.1
+          and on (job, instance) coracle_version_info
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "More than 1 % of the syncs of {{ $labels.instance }} take over 100 ms."
+      - alert: CoracleSnapshotsFail
+        expr: increase(coracle_snapshot_save_failures_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} could not write a snapshot, so its disk fills. Read its log."
+      - alert: CoracleCertificateExpires
+        # Lower this for certificates that are renewed less than a week before their end.
+        expr: coracle_certificate_expiry_timestamp_seconds - time() < 7 * 86400
+        labels: {severity: critical}
+        annotations:
+          summary: "The certificate of {{ $labels.instance }}, or of its authority, has less than a week left."
+      - alert: CoracleMixedVersions
+        expr: count by (job) (count by (job, framework_version, application_version) (coracle_version_info)) > 1
+        for: 6h
+        labels: {severity: warning}
+        annotations:
+          summary: "The members of {{ $labels.job }} run different versions. Finish the upgrade."
