@@ -1,0 +1,64 @@
+package dev.coracle.internal.state;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.coracle.Codec;
+import dev.coracle.Journal;
+import dev.coracle.SessionId;
+import dev.coracle.StartException;
+import dev.coracle.internal.local.FailureAdvice;
+import dev.coracle.internal.settings.EntryName;
+import dev.coracle.node.Failure;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class SkippedEntriesTest {
+    private static final byte[] COMMAND = Envelope.wrap(new byte[] {'a'});
+    private static final byte[] UNDECODABLE = Envelope.wrap(new byte[] {(byte) 0xff});
+
+    private static Replica<String, Long> skipping(long... indexes) throws StartException {
+        Replica<String, Long> replica =
+                new Replica<>(new Journal(), Codec.utf8(), Codec.int64(), null, null, NativeFormat.INSTANCE, false);
+        for (long index : indexes) {
+            replica.skips().add("skipEntry", new EntryName(7, index), 7);
+        }
+        return replica;
+    }
+
+    @Test
+    void severalCommandsAreSkippedWithoutBeingDecoded() throws Exception {
+        Replica<String, Long> replica = skipping(2, 1, 9);
+
+        assertThat(replica.apply(1, 1, UNDECODABLE)).isInstanceOf(Failure.class);
+        assertThat(replica.apply(2, 1, COMMAND)).isInstanceOf(Failure.class);
+        assertThat(replica.apply(3, 1, COMMAND)).isEqualTo(1L);
+        assertThat(replica.skips().warnings()).singleElement().asString().contains("entry 9");
+    }
+
+    @Test
+    void anUndecodableCommandIsNamedAndNotHashed() throws Exception {
+        Replica<String, Long> replica = skipping();
+
+        assertThatThrownBy(() -> replica.apply(1, 1, UNDECODABLE)).isInstanceOf(IllegalStateException.class);
+        assertThat(FailureAdvice.of(replica.tracker().failed(), 7, "--skip-entry"))
+                .contains("entry 1 cannot be decoded", "--skip-entry set to \"7:1\"");
+        assertThat(replica.hash().index()).isZero();
+    }
+
+    @Test
+    void entriesWithoutANewCommandAreNotSkipped() throws Exception {
+        Replica<String, Long> plain = skipping();
+        Replica<String, Long> skipping = skipping(1, 3, 4);
+        byte[] inSession = new Envelope.InSession(new SessionId(1, 5), 1, 1, new byte[] {'a'}).encode();
+
+        for (Replica<String, Long> replica : List.of(plain, skipping)) {
+            replica.apply(1, 1, new Envelope.OpenSession(5).encode());
+            replica.apply(2, 1, inSession);
+            assertThat(replica.apply(4, 1, inSession)).isInstanceOf(Sessions.Outcome.Cached.class);
+        }
+
+        assertThat(skipping.hash().end()).isEqualTo(plain.hash().end());
+        assertThat(skipping.skips().warnings()).isEmpty();
+    }
+}

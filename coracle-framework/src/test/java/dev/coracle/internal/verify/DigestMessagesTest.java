@@ -1,0 +1,54 @@
+package dev.coracle.internal.verify;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.coracle.contracts.Mutations;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.rpc.Calls;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class DigestMessagesTest {
+    private static final byte[] REQUEST = HexFormat.of().parseHex("00000000000000020000000000000007010000000000000009");
+    private static final byte[] REPLY =
+            HexFormat.of().parseHex("02000000026162000000000000000500000001000000000000000301");
+
+    private static DigestReply done(long index) {
+        return new DigestReply(DigestReply.Stage.DONE, "ab", index, List.of(3L), true);
+    }
+
+    @Test
+    void theWireFormatStays() throws Exception {
+        DigestRequest request = new DigestRequest(2, 7, true, 9);
+        assertThat(request.encode()).isEqualTo(REQUEST);
+        assertThat(DigestRequest.decode(REQUEST)).isEqualTo(request);
+        assertThat(done(5).encode()).isEqualTo(REPLY);
+        assertThat(DigestReply.decode(REPLY)).isEqualTo(done(5));
+    }
+
+    @Test
+    void mutatedMessagesAreReadOrRefused() {
+        mutate(REQUEST, DigestRequest::decode);
+        mutate(REPLY, DigestReply::decode);
+    }
+
+    private static void mutate(byte[] sound, Calls.Decoder<?> decoder) {
+        new Mutations("digests", 1).read(sound, 2_000, 256 << 10, bytes -> {
+            try {
+                return decoder.decode(bytes) != null;
+            } catch (MalformedException e) {
+                return false;
+            }
+        });
+    }
+
+    @Test
+    void otherIndexesAndUnaskedMembersAreNotCompared() {
+        assertThat(Comparison.of(Map.of(1L, done(5), 2L, done(6))).problems())
+                .containsExactly(
+                        "node 2 cannot be compared: it pinned its state at another index; try again",
+                        "node 3 cannot be compared: it has just joined; try again");
+    }
+}
