@@ -56,6 +56,8 @@ import org.springframework.util.unit.DataSize;
  * @param olderMembers Whether members of a version before client sessions may take part, during an upgrade.
  * @param applicationVersion Version of the application, raised with each release that adds or changes commands. Default 0.
  * @param acceptCodecShape Lets the member start although its records changed incompatibly: the value that the error names.
+ * @param skipEntry Commands that stop the state machine and are skipped, the same on all members: CLUSTER:INDEX, as the error
+ *     names it.
  * @param certificateRoles Whether others may do only what their certificates say: as members, clients or administrators.
  * @param ssl How the members encrypt what they send to each other. Without it, they do not.
  * @param client A client for an application that is not a member.
@@ -95,6 +97,7 @@ record RaftProperties(
         @DefaultValue("false") boolean olderMembers,
         @Nullable Integer applicationVersion,
         @Nullable String acceptCodecShape,
+        @Nullable List<String> skipEntry,
         @DefaultValue("false") boolean certificateRoles,
         @Nullable Ssl ssl,
         @Nullable Client client) {
@@ -145,6 +148,7 @@ record RaftProperties(
         set(ignoreCluster, builder::ignoreCluster);
         set(applicationVersion, builder::applicationVersion);
         set(acceptCodecShape, builder::acceptCodecShape);
+        set(skipEntry, entries -> entries.forEach(builder::skipEntry));
         set(clusterName, builder::clusterName);
         set(dialect, builder::dialect);
         set(priority, builder::priority);

@@ -120,6 +120,8 @@ class RaftAutoConfigurationTest {
                 .endsWith(": coracle.data-directory: null must be given, unless coracle.in-memory is");
         assertThat(failure("coracle.max-entry-bytes=9MB"))
                 .endsWith(": coracle.max-entry-bytes: 9437184 must be from 1 to 8388608");
+        assertThat(failure("coracle.application-version=-1")).contains("coracle.application-version: -1");
+        assertThat(failure("coracle.skip-entry=7")).contains("coracle.skip-entry: ");
         assertThat(failure("coracle.segment-bytes=3GB"))
                 .endsWith(": coracle.segment-bytes: 3221225472B must be less than 2GB");
         assertThat(failure("coracle.bootstrap=127.0.0.1:1", "coracle.members.1=127.0.0.1:2"))
