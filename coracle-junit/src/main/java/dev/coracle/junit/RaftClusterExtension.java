@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.AfterAllCallback;
@@ -155,6 +156,20 @@ public final class RaftClusterExtension<C, R extends @Nullable Object, S extends
      */
     public void awaitSameState() {
         members.forEach(RaftClusterExtension::awaitAcknowledged);
+    }
+
+    /**
+     * Asserts that the snapshot after each of these commands is complete, is not affected by later commands, and replaces
+     * the state of the machine that restores it. Uses new machines, and leaves the cluster as it is.
+     *
+     * @param state returns a machine's whole state, as a value with {@code equals}; it need not be a copy
+     * @param script a few commands that add, change and remove every part of the state; the n-th is applied with index n,
+     *     and the time n seconds after the epoch
+     * @throws AssertionError that names the mistake and shows both states
+     * @throws IllegalArgumentException if no command changes the state
+     */
+    public void assertSnapshots(Function<? super S, ?> state, List<? extends C> script) {
+        new SnapshotCheck<C, R, S>(machines, commands, state, script).run();
     }
 
     /** A linearizable read is answered when its member has applied all that was acknowledged before. */
