@@ -2,6 +2,9 @@
 module dev.coracle.testkit {
     requires transitive dev.coracle;
     requires transitive dev.coracle.sim;
+    requires org.slf4j;
+    requires static ch.qos.logback.classic;
+    requires static ch.qos.logback.core;
     requires static transitive org.jspecify;
 
     exports dev.coracle.testkit;

@@ -14,6 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -28,10 +29,22 @@ import org.jspecify.annotations.Nullable;
  * @param <R> the results
  */
 final class Agreement<C, R extends @Nullable Object> {
-    /** What somebody applied as the n-th command, by {@link #fingerprint}s: a run may be long. */
-    private record Applied(long command, long result, String by) {}
+    private static final int MAX_TEXT_CHARS = 300;
+    private static final String NOT_DETERMINISTIC = "the state machine does not depend on its commands alone";
+    private static final String WRITE_ALL =
+            "writeTo must write the whole state and flush its own buffers, and restore must read all of it";
 
-    private record Taken(long state, String by) {}
+    /**
+     * Where a state comes from.
+     *
+     * @param restoredAfter the number of commands in the snapshot that the member restored last; -1 if there was none
+     */
+    private record Source(String member, long restoredAfter) {}
+
+    /** The n-th command and its result, as {@link #fingerprint}s and a shortened text, since a run may be long. */
+    private record Applied(long command, long result, String resultText, Source by) {}
+
+    private record Taken(long state, Source by) {}
 
     private final Supplier<? extends StateMachine<C, R>> machines;
     private final Codec<C> commands;
@@ -75,35 +88,62 @@ final class Agreement<C, R extends @Nullable Object> {
         return checksum.getValue() << 32 | (Arrays.hashCode(bytes) & 0xffff_ffffL);
     }
 
-    private void onApplied(long count, long command, long result, String member) {
+    /** Prints a command or a result as the application knows it. */
+    private static String text(@Nullable Object value) {
+        if (value instanceof Numbered<?> numbered) {
+            return text(numbered.value());
+        }
+        String text = value instanceof byte[] bytes
+                ? HexFormat.of().formatHex(bytes, 0, Math.min(bytes.length, MAX_TEXT_CHARS))
+                : String.valueOf(value);
+        return text.length() <= MAX_TEXT_CHARS ? text : text.substring(0, MAX_TEXT_CHARS) + "...";
+    }
+
+    private void onApplied(long count, C command, Applied now) {
+        String member = now.by.member;
         if (count > applied.size() + 1) {
             fail(
                     Invariant.STATE_MACHINE_SAFETY,
                     member + " applied command " + count + ", and nobody applied command " + (applied.size() + 1));
         } else if (count == applied.size() + 1) {
-            applied.add(new Applied(command, result, member));
+            applied.add(now);
         } else {
             Applied first = applied.get((int) count - 1);
-            if (first.command != command) {
+            if (first.command != now.command) {
                 fail(
                         Invariant.STATE_MACHINE_SAFETY,
-                        "command " + count + " is another one on " + member + " than on " + first.by);
-            } else if (first.result != result) {
+                        "command " + count + " is another one on " + member + " than on " + first.by.member + ": "
+                                + text(command));
+            } else if (first.result != now.result) {
                 fail(
                         Invariant.STATE_MACHINE_SAFETY,
-                        "command " + count + " has another result on " + member + " than on " + first.by
-                                + ": the state machine does not depend on its commands alone");
+                        "command " + count + " has another result on " + member + " than on " + first.by.member
+                                + ": " + blame(first.by, now.by)
+                                + "\n  command: " + text(command)
+                                + "\n  " + first.by.member + ": " + first.resultText
+                                + "\n  " + member + ": " + now.resultText);
             }
         }
     }
 
-    private void onSnapshot(long count, long state, String member) {
-        Taken first = snapshots.putIfAbsent(count, new Taken(state, member));
+    private void onSnapshot(long count, long state, Source by) {
+        Taken first = snapshots.putIfAbsent(count, new Taken(state, by));
         if (first != null && first.state != state) {
             fail(
                     Invariant.SNAPSHOTS_ALIKE,
-                    "after command " + count + " the state is written otherwise on " + member + " than on " + first.by);
+                    "after command " + count + " the state is written otherwise on " + by.member + " than on "
+                            + first.by.member + ": " + blame(first.by, by) + ", or writes equal states differently");
         }
+    }
+
+    /** Explains why two states differ. Those with the same starting point can differ only by {@code apply}. */
+    private static String blame(Source one, Source other) {
+        if (one.restoredAfter == other.restoredAfter) {
+            return NOT_DETERMINISTIC;
+        }
+        Source later = one.restoredAfter > other.restoredAfter ? one : other;
+        return later.member + " restored the snapshot after command " + later.restoredAfter
+                + ", which is probably incomplete: " + WRITE_ALL + ". Otherwise " + NOT_DETERMINISTIC;
     }
 
     private void fail(Invariant invariant, String text) {
@@ -114,12 +154,12 @@ final class Agreement<C, R extends @Nullable Object> {
 
     /** A member's state machine, with the number of commands before its state in each snapshot. */
     final class Watched implements StateMachine<C, R> {
-        private final String member;
         private final StateMachine<C, R> machine;
+        private Source source;
         private long count;
 
         private Watched(String member, StateMachine<C, R> machine) {
-            this.member = member;
+            this.source = new Source(member, -1);
             this.machine = machine;
         }
 
@@ -147,28 +187,40 @@ final class Agreement<C, R extends @Nullable Object> {
             long before = fingerprint(commands.encode(command));
             try {
                 R result = application.get();
-                noteResult(before, results.encode(result));
+                // Members accept a null result even if the codec does not.
+                noteResult(command, before, result == null ? -1 : fingerprint(results.encode(result)), result);
                 return result;
             } catch (CommandRefusedException e) {
-                noteResult(before, String.valueOf(e.getMessage()).getBytes(StandardCharsets.UTF_8));
+                String refusal = "refused: " + e.getMessage();
+                noteResult(command, before, fingerprint(refusal.getBytes(StandardCharsets.UTF_8)), refusal);
                 throw e;
             }
         }
 
-        private void noteResult(long command, byte[] result) {
+        private void noteResult(C command, long commandPrint, long resultPrint, @Nullable Object result) {
             count++;
-            onApplied(count, command, fingerprint(result), member);
+            onApplied(count, command, new Applied(commandPrint, resultPrint, text(result), source));
         }
 
         @Override
         public PinnedState snapshot() {
             long pinnedCount = count;
+            Source pinnedSource = source;
+            long pinnedState = currentState();
             PinnedState pinned = machine.snapshot();
             return new PinnedState() {
                 @Override
                 public void writeTo(java.io.OutputStream out) throws IOException {
                     byte[] state = bytes(pinned);
-                    onSnapshot(pinnedCount, fingerprint(state), member);
+                    long written = fingerprint(state);
+                    if (written != pinnedState && count != pinnedCount) {
+                        fail(
+                                Invariant.SNAPSHOTS_ALIKE,
+                                "the snapshot after command " + pinnedCount + " on " + source.member
+                                        + " is not pinned: it had changed when it was written after command " + count
+                                        + ". snapshot() must copy whatever later commands modify");
+                    }
+                    onSnapshot(pinnedCount, written, pinnedSource);
                     new DataOutputStream(out).writeLong(pinnedCount);
                     out.write(state);
                 }
@@ -182,16 +234,31 @@ final class Agreement<C, R extends @Nullable Object> {
 
         @Override
         public void restore(InputStream in) throws IOException {
+            boolean hadState = count > 0;
             count = new DataInputStream(in).readLong();
+            source = new Source(source.member, count);
             restored++;
             machine.restore(in);
-            compareState();
+            long state = currentState();
+            Taken written = snapshots.putIfAbsent(count, new Taken(state, source));
+            if (written != null && written.state != state) {
+                fail(
+                        Invariant.SNAPSHOTS_ALIKE,
+                        source.member + " restored the snapshot after command " + count
+                                + ", and then wrote a different one: "
+                                + (hadState ? "restore must discard the older state that the member had; " : "")
+                                + WRITE_ALL + "; equal states must be written alike");
+            }
         }
 
         /** Writes the state as it is now, and compares it with what others wrote after as many commands. */
         void compareState() {
+            onSnapshot(count, currentState(), source);
+        }
+
+        private long currentState() {
             try (PinnedState pinned = machine.snapshot()) {
-                onSnapshot(count, fingerprint(bytes(pinned)), member);
+                return fingerprint(bytes(pinned));
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }

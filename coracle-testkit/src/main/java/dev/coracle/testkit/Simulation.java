@@ -102,7 +102,7 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
         return new Simulation<>(workloads, faults, hosts, chosen, diary);
     }
 
-    /** The same, and somebody hears, a line each, of what happens. */
+    /** The same, with a line for each event. The members' logs, which are otherwise muted under Logback, appear too. */
     public Simulation<C, R, S> diary(Consumer<String> lines) {
         return new Simulation<>(workloads, faults, hosts, plan, lines);
     }
@@ -118,10 +118,16 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
 
     /** The same; {@code calls} gets the names of the public calls that were made while the faults lasted. */
     SeedReport run(long seed, Consumer<Set<String>> calls) {
-        World world = new World(seed, plan, diary);
-        SeedReport report = run(world);
-        calls.accept(world.callsDuringFaults);
-        return report;
+        return quietly(() -> {
+            World world = new World(seed, plan, diary);
+            SeedReport report = run(world);
+            calls.accept(world.callsDuringFaults);
+            return report;
+        });
+    }
+
+    private <T> T quietly(Supplier<T> runs) {
+        return diary == null ? MutedLogs.during(runs) : runs.get();
     }
 
     /**
@@ -131,6 +137,10 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
      * @throws IllegalArgumentException if the seed does not fail
      */
     public Shrunk shrink(long seed, int runs) {
+        return quietly(() -> minimize(seed, runs));
+    }
+
+    private Shrunk minimize(long seed, int runs) {
         int[] left = {runs - 1};
         World whole = new World(seed, plan, null);
         Violation[] found = {violationOf(whole)};

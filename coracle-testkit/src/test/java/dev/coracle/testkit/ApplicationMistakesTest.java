@@ -1,0 +1,137 @@
+package dev.coracle.testkit;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import dev.coracle.Codec;
+import dev.coracle.StateMachine;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
+
+/** What the simulation reports about an application's state machine. */
+class ApplicationMistakesTest {
+    /** Toggles names in a set, with one mistake. Adding a name has a null result. */
+    private record Names(String mistake, Set<String> names) implements StateMachine<String, String> {
+        Names(String mistake) {
+            this(mistake, new TreeSet<>());
+        }
+
+        @Override
+        public String apply(String name) {
+            if (mistake.equals("random")) {
+                return "id-" + UUID.randomUUID();
+            }
+            if (names.remove(name)) {
+                return "removed";
+            }
+            names.add(name);
+            return null;
+        }
+
+        @Override
+        public PinnedState snapshot() {
+            Set<String> pinned = mistake.equals("nopin") ? names : new TreeSet<>(names);
+            return out -> out.write((mistake.equals("noflush") ? "" : String.join("\n", pinned)).getBytes(UTF_8));
+        }
+
+        @Override
+        public void restore(InputStream in) throws IOException {
+            if (!mistake.equals("noclear")) {
+                names.clear();
+            }
+            new String(in.readAllBytes(), UTF_8).lines().forEach(names::add);
+        }
+    }
+
+    private record Toggles(String mistake) implements Workload<String, String, Names> {
+        @Override
+        public Names newMachine() {
+            return new Names(mistake);
+        }
+
+        @Override
+        public Codec<String> commands() {
+            return Codec.utf8();
+        }
+
+        @Override
+        public Codec<String> results() {
+            return Codec.utf8();
+        }
+
+        @Override
+        public Action<String, String, Names> next(RandomGenerator random) {
+            return Action.command("ada");
+        }
+    }
+
+    /** One member restores another's late snapshot over an older state, and both continue. */
+    private static Violation violationOf(String mistake) throws IOException {
+        Agreement<String, String> agreement = new Agreement<>(() -> new Names(mistake), Codec.utf8(), Codec.utf8());
+        var leader = agreement.watch("member 0");
+        var follower = agreement.watch("member 1");
+        List.of("ada", "ada", "ben").forEach(leader::apply);
+        follower.apply("ada");
+        ByteArrayOutputStream snapshot = new ByteArrayOutputStream();
+        try (StateMachine.PinnedState pinned = leader.snapshot()) {
+            leader.apply("ben");
+            pinned.writeTo(snapshot);
+        }
+        follower.restore(new ByteArrayInputStream(snapshot.toByteArray()));
+        follower.apply("ben");
+        return agreement.violation();
+    }
+
+    @Test
+    void wrongSnapshotsAreBlamed() throws IOException {
+        assertThat(violationOf("none")).isNull();
+        assertThat(violationOf("nopin")).hasMessageContaining("after command 3 on member 0 is not pinned");
+        assertThat(violationOf("noclear")).hasMessageContaining("restore must discard the older state");
+        assertThat(violationOf("noflush"))
+                .hasMessageContainingAll(
+                        "member 1 restored the snapshot after command 3",
+                        "incomplete",
+                        "command: ben",
+                        "member 0: removed",
+                        "member 1: null");
+    }
+
+    @Test
+    void aDifferenceShowsTheCommandAndBothResults() {
+        assertThatThrownBy(() -> Simulation.of(() -> new Toggles("random"))
+                        .faults(Set.of())
+                        .run(1))
+                .hasMessageFindingMatch("commands alone\n  command: ada(\n  member \\d: id-\\S+){2}");
+    }
+
+    @Test
+    void aPassingSeedLogsNothing() {
+        Logger logger = (Logger) LoggerFactory.getLogger("dev.coracle");
+        ListAppender<ILoggingEvent> lines = new ListAppender<>();
+        lines.start();
+        logger.addAppender(lines);
+        logger.setLevel(Level.INFO);
+        try {
+            Simulation.of(() -> new Toggles("none")).faults(Set.of()).hosts(3).run(1);
+            logger.info("afterwards");
+            assertThat(lines.list).map(ILoggingEvent::getMessage).containsExactly("afterwards");
+        } finally {
+            logger.setLevel(null);
+            logger.detachAppender(lines);
+        }
+    }
+}
