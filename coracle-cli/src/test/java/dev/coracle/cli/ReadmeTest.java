@@ -32,6 +32,7 @@ class ReadmeTest {
     private static final String APPLICATION = """
             import dev.coracle.*;
             import dev.coracle.examples.counter.Counter;
+            import java.util.*;
 
             public final class Guide {
                 private static Raft<Long, Long, Counter> raft;
