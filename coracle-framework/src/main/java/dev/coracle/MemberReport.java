@@ -2,6 +2,7 @@ package dev.coracle;
 
 import dev.coracle.internal.settings.Version;
 import dev.coracle.internal.status.ClusterProblems;
+import dev.coracle.internal.status.StatusCall;
 import dev.coracle.node.Vitals;
 import java.time.Duration;
 import java.util.List;
@@ -95,6 +96,11 @@ public record MemberReport(
     /** Whether the member answered. */
     public boolean isAnswered() {
         return silence.isEmpty();
+    }
+
+    /** Whether the member is known to run, even without a report: old members and those of raftify send none. */
+    public boolean isRunning() {
+        return isAnswered() || isOld() || silence.equals(StatusCall.UNSUPPORTED);
     }
 
     /** Whether the member runs, but is too old to {@linkplain #isAnswered answer} with a report. */

@@ -42,7 +42,7 @@ final class ClusterHealth {
     Verdict verdict() {
         int voters = countVoters(report -> true);
         int majority = voters / 2 + 1;
-        int running = countVoters(ClusterHealth::runs);
+        int running = countVoters(MemberReport::isRunning);
         if (running < majority) {
             // A minority knows nothing about the cluster as a whole, so only the problems of members are listed.
             return new Verdict(
@@ -59,7 +59,7 @@ final class ClusterHealth {
         }
         if (condition(leader).severity() == Severity.CRITICAL) {
             return critical(
-                    "The leader is failing",
+                    leader.isRunning() ? "The leader is failing" : "The leader is out of reach",
                     "Writes may fail until " + name(leader.member()) + " recovers or another member leads.");
         }
         int working = countVoters(report -> condition(report).works());
@@ -103,7 +103,8 @@ final class ClusterHealth {
 
     Condition condition(MemberReport report) {
         if (isSilent(report)) {
-            return new Condition(Severity.CRITICAL, runs(report) ? "Cut off from the leader" : "No answer", false);
+            return new Condition(
+                    Severity.CRITICAL, report.isRunning() ? "Cut off from the leader" : "No answer", false);
         }
         if (!report.isAnswered()) {
             return new Condition(Severity.WARNING, "Runs, but reports no status", true);
@@ -128,15 +129,11 @@ final class ClusterHealth {
 
     /** Whether the collecting member or the leader gets no answer from a member. */
     boolean isSilent(MemberReport report) {
-        return !runs(report)
+        return !report.isRunning()
                 || (leader != null
                         && leader.vitals()
                                 .silentPeers()
                                 .contains(report.member().id()));
-    }
-
-    private static boolean runs(MemberReport report) {
-        return report.isAnswered() || report.isOld();
     }
 
     private List<String> problemsOf(MemberReport report) {

@@ -10,7 +10,6 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,7 +36,7 @@ public final class MemberObserver implements StorageObserver, RaftListener {
     /** What {@link StatusPage} shows. */
     final RecentHistory history = new RecentHistory();
 
-    final Outages outages = new Outages(history);
+    final MemberEvents memberEvents = new MemberEvents(history);
 
     private final List<WorkMeters> workMeters = new CopyOnWriteArrayList<>();
     private final List<PeerMeters> peerMeters = new CopyOnWriteArrayList<>();
@@ -153,7 +152,7 @@ public final class MemberObserver implements StorageObserver, RaftListener {
 
     @Override
     public void onPeerSilent(long peer, boolean silent) {
-        outages.observed(peer, silent);
+        memberEvents.observed(peer, silent);
     }
 
     @Override
@@ -167,9 +166,7 @@ public final class MemberObserver implements StorageObserver, RaftListener {
 
     @Override
     public synchronized void onMembersChanged(List<Member> members) {
-        outages.membersChanged(members);
-        history.happened("the members are "
-                + members.stream().map(RecentHistory::describe).collect(Collectors.joining(", ")));
+        memberEvents.membersChanged(members);
         peerMeters.forEach(peers -> peers.show(members));
     }
 }

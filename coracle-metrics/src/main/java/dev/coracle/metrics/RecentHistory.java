@@ -95,10 +95,6 @@ final class RecentHistory {
         return new Load(orderedEntries, orderedMicros);
     }
 
-    static String describe(Member member) {
-        return name(member) + (member.role() == Member.Role.LEARNER ? " (learner)" : "");
-    }
-
     static String name(Member member) {
         return "node " + Long.toUnsignedString(member.id());
     }

@@ -43,7 +43,7 @@ public final class StatusPage {
 
     private final Raft<?, ?, ?> raft;
     private final RecentHistory history;
-    private final Outages outages;
+    private final MemberEvents memberEvents;
     private final String page = resource("status-page.html")
             .replace("/* status-page.css */", resource("status-page.css"))
             .replace("/* status-page.js */", resource("status-page.js"));
@@ -51,13 +51,13 @@ public final class StatusPage {
 
     /** @param observer the one that {@code raft} was built with */
     public StatusPage(Raft<?, ?, ?> raft, MemberObserver observer) {
-        this(raft, observer.history, observer.outages, false);
+        this(raft, observer.history, observer.memberEvents, false);
     }
 
-    private StatusPage(Raft<?, ?, ?> raft, RecentHistory history, Outages outages, boolean readOnly) {
+    private StatusPage(Raft<?, ?, ?> raft, RecentHistory history, MemberEvents memberEvents, boolean readOnly) {
         this.raft = raft;
         this.history = history;
-        this.outages = outages;
+        this.memberEvents = memberEvents;
         this.readOnly = readOnly;
     }
 
@@ -74,7 +74,7 @@ public final class StatusPage {
 
     /** The same page without buttons. It refuses all actions with status 403. */
     public StatusPage readOnly() {
-        return new StatusPage(raft, history, outages, true);
+        return new StatusPage(raft, history, memberEvents, true);
     }
 
     /**
@@ -104,12 +104,12 @@ public final class StatusPage {
     }
 
     private CompletableFuture<Response> data() {
-        long changesBefore = outages.changes();
+        long changesBefore = memberEvents.changes();
         return raft.reports().handle((reports, failure) -> {
             if (failure != null) {
                 return failed(failure);
             }
-            outages.reported(reports, changesBefore);
+            memberEvents.reported(reports, changesBefore);
             return new Response(
                     200, "application/json", ClusterJson.of(raft.clusterName(), raft.id(), readOnly, reports, history));
         });

@@ -198,7 +198,7 @@ async function act(id, button, output) {
   if (!confirm(QUESTIONS[button.name](id))) return;
   const report = (severity, text) => {
     output.dataset.severity = severity;
-    setText(output, `${button.textContent.replace(' …', '')}: ${text}`);
+    setText(output, `${button.textContent}: ${text}`);
   };
   report('warning', 'working …');
   // OriginGuard accepts Coracle-Request even if a proxy has rewritten Host.

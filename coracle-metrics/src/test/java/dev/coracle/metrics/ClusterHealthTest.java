@@ -31,7 +31,7 @@ class ClusterHealthTest {
             no-spare ok ok         | WARNING  | Degraded, survives no failure
             ok full dead           | CRITICAL | Too few working voters
             hangs hangs hangs      | CRITICAL | The leader is failing
-            dead ok ok             | CRITICAL | The leader is failing
+            dead ok ok             | CRITICAL | The leader is out of reach
             leaderless ok ok       | CRITICAL | No leader
             leaderless leaderless  | CRITICAL | No leader
             ok dead dead learner   | CRITICAL | No majority in reach
@@ -51,12 +51,12 @@ class ClusterHealthTest {
     @Test
     void anOutageIsRecordedOnceAndOutlastsWarnings() {
         RecentHistory history = new RecentHistory();
-        Outages outages = new Outages(history);
-        outages.reported(reports("ok ok dead"), outages.changes());
-        outages.observed(3, true);
-        long beforeReturn = outages.changes();
-        outages.observed(3, false);
-        outages.reported(reports("ok ok dead"), beforeReturn);
+        MemberEvents memberEvents = new MemberEvents(history);
+        memberEvents.reported(reports("ok ok dead"), memberEvents.changes());
+        memberEvents.observed(3, true);
+        long beforeReturn = memberEvents.changes();
+        memberEvents.observed(3, false);
+        memberEvents.reported(reports("ok ok dead"), beforeReturn);
         for (int i = 0; i < 100; i++) {
             history.happened(Severity.WARNING, "slow");
         }
@@ -64,6 +64,17 @@ class ClusterHealthTest {
                 .hasSize(50)
                 .extracting(RecentHistory.Event::text)
                 .endsWith("slow", "node 3 is back", "node 3 stopped answering");
+    }
+
+    @Test
+    void onlyChangesOfMembersAreEvents() {
+        RecentHistory history = new RecentHistory();
+        MemberEvents events = new MemberEvents(history);
+        events.membersChanged(List.of(Member.voter(1, "a:1"), new Member(2, "b:1", Member.Role.LEARNER)));
+        events.membersChanged(List.of(new Member(1, "a:1", Member.Role.LEADER)));
+        assertThat(history.events())
+                .extracting(RecentHistory.Event::text)
+                .containsExactly("node 2 is not a member", "node 2 is a learner at b:1", "node 1 is a voter at a:1");
     }
 
     /** One report per word. Node 1 leads unless a word says otherwise. */
@@ -78,7 +89,8 @@ class ClusterHealthTest {
     private static MemberReport report(long id, String state) {
         Member member =
                 new Member(id, "127.0.0.1:" + id, state.endsWith("learner") ? Member.Role.LEARNER : Member.Role.VOTER);
-        String silence = state.startsWith("dead") || state.equals("old") ? "refused" : "";
+        String silence =
+                state.startsWith("dead") ? "refused" : state.equals("old") ? "its version reports no status" : "";
         long term = state.equals("deposed") ? 1 : 2;
         long leader = switch (state) {
             case "dead", "dead-learner", "old", "leaderless" -> 0;
@@ -98,21 +110,6 @@ class ClusterHealthTest {
         };
         String unready = state.equals("unready") ? "it is restoring a snapshot" : "";
         return new MemberReport(
-                member,
-                silence,
-                "",
-                term,
-                leader,
-                Duration.ZERO,
-                5,
-                5,
-                5,
-                0,
-                -1,
-                warnings,
-                unready,
-                vitals,
-                state.equals("old") ? 1 : 0,
-                0);
+                member, silence, "", term, leader, Duration.ZERO, 5, 5, 5, 0, -1, warnings, unready, vitals, 0, 0);
     }
 }

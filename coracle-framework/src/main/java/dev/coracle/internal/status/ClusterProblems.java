@@ -68,7 +68,7 @@ public final class ClusterProblems {
                         Ids.nameOf(report.member().id()) + " runs an old version, which reports no status: upgrade it");
             } else if (!report.isAnswered()) {
                 found.add(Ids.nameOf(report.member().id()) + " does not answer: " + report.silence());
-                unreachable += isVoter(report) ? 1 : 0;
+                unreachable += isVoter(report) && !report.isRunning() ? 1 : 0;
             } else if (leaderVitals(reports)
                     .silentPeers()
                     .contains(report.member().id())) {

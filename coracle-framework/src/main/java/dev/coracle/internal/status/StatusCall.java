@@ -11,6 +11,7 @@ import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.settings.Version;
 import dev.coracle.node.Vitals;
+import dev.coracle.transport.grpc.CallException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,6 +21,9 @@ import java.util.concurrent.CompletableFuture;
 public final class StatusCall {
     /** The default timeout of the call. */
     public static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+    /** The {@link MemberReport#silence} of a member that runs, but does not know the call. */
+    public static final String UNSUPPORTED = "its version reports no status";
 
     private StatusCall() {}
 
@@ -33,6 +37,9 @@ public final class StatusCall {
         CompletableFuture<byte[]> reply =
                 Calls.send(caller, clusterId, member.address(), CallKind.STATUS, new byte[0], timeout);
         return reply.handle((bytes, error) -> {
+            if (Calls.is(CallException.Kind.UNKNOWN_METHOD, error)) {
+                return silent(member, UNSUPPORTED);
+            }
             try {
                 return error == null ? decode(member, bytes) : silent(member, Calls.text(error));
             } catch (MalformedException e) {
@@ -46,7 +53,7 @@ public final class StatusCall {
         boolean old = Calls.isUnknownKind(CallKind.STATUS, reason);
         return new MemberReport(
                 member,
-                old ? "its version reports no status" : reason,
+                old ? UNSUPPORTED : reason,
                 "",
                 0,
                 0,

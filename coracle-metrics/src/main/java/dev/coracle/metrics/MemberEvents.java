@@ -2,20 +2,23 @@ package dev.coracle.metrics;
 
 import dev.coracle.Member;
 import dev.coracle.MemberReport;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /**
- * Records an event when a member falls silent or returns. A leader notices that by itself; other members learn it from the
- * reports that their status page collects. Thread-safe.
+ * Records an event when a member joins, leaves, falls silent or returns. A leader notices silence by itself; other members
+ * learn it from the reports that their status page collects. Thread-safe.
  */
-final class Outages {
+final class MemberEvents {
     private final RecentHistory history;
     private final Set<Long> silent = new HashSet<>();
+    private Map<Long, String> descriptions = Map.of();
     private long changes;
 
-    Outages(RecentHistory history) {
+    MemberEvents(RecentHistory history) {
         this.history = history;
     }
 
@@ -41,6 +44,21 @@ final class Outages {
     }
 
     synchronized void membersChanged(List<Member> members) {
-        silent.retainAll(members.stream().map(Member::id).toList());
+        Map<Long, String> current = new HashMap<>();
+        for (Member member : members) {
+            String role = member.role() == Member.Role.LEARNER ? "learner" : "voter";
+            String description = RecentHistory.name(member) + " is a " + role + " at " + member.address();
+            current.put(member.id(), description);
+            if (!description.equals(descriptions.get(member.id()))) {
+                history.happened(description);
+            }
+        }
+        for (long id : descriptions.keySet()) {
+            if (!current.containsKey(id)) {
+                history.happened("node " + Long.toUnsignedString(id) + " is not a member");
+            }
+        }
+        silent.retainAll(current.keySet());
+        descriptions = current;
     }
 }
