@@ -155,6 +155,11 @@ final class Aftermath {
     }
 
     private void beginAnew(int survivor) throws IOException, StartException, StorageException {
+        Raft<?, ?, ?> running = cluster.member(survivor);
+        if (running != null && !cluster.skips().isEmpty()) {
+            // With a snapshot, the new cluster needs no setting for the skipped entries.
+            running.snapshot().join();
+        }
         loseAll(cluster.id(survivor));
         cluster.note("host " + survivor + ": begins a new cluster as the only survivor");
         cluster.maintain(survivor, world -> {

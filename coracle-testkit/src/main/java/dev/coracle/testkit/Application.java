@@ -47,6 +47,8 @@ final class Application<C, R extends @Nullable Object, S extends StateMachine<C,
 
     /** The requests whose results no member can encode. */
     private final BitSet unencodable = new BitSet();
+    /** The requests for which {@code apply} throws. */
+    private final BitSet throwing = new BitSet();
 
     /** The index of the last command that any process on a host has applied. */
     private final Map<Host, Long> reached = new HashMap<>();
@@ -81,6 +83,7 @@ final class Application<C, R extends @Nullable Object, S extends StateMachine<C,
         if (query != null) {
             queries.put(number, query);
         }
+        throwing.set(number, query == null && asked.takeSpoiledCommand());
         unencodable.set(number, asked.applicationThrows() && random.nextInt(4) == 0);
         return new Numbered<>(number, action.command());
     }
@@ -88,6 +91,10 @@ final class Application<C, R extends @Nullable Object, S extends StateMachine<C,
     /** A command that goes through the log and leaves the workload's state as it is. */
     Numbered<C> emptyWrite() {
         return new Numbered<>(++requests, null);
+    }
+
+    boolean throwsInApply(Numbered<C> request) {
+        return throwing.get(request.number());
     }
 
     long reachedOn(Host host) {
@@ -189,6 +196,9 @@ final class Application<C, R extends @Nullable Object, S extends StateMachine<C,
 
         @Override
         public Numbered<R> apply(Numbered<C> request, EntryInfo entry) {
+            if (throwsInApply(request)) {
+                throw new SkipSettings.BadCommandException(request.number(), entry.index());
+            }
             C command = request.value();
             R result = command == null ? null : state.apply(command, entry);
             ledger.onApplied(request.number(), entry.index());

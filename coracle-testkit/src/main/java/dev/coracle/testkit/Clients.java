@@ -295,7 +295,9 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
                             }),
                             ifLatest(mine, failure -> {
                                 ledger.onFailed(command.number(), failure);
-                                if (failure.kind() != RaftException.Kind.SESSION_EXPIRED) {
+                                boolean skipped = application.throwsInApply(command)
+                                        && failure.kind() == RaftException.Kind.REFUSED;
+                                if (failure.kind() != RaftException.Kind.SESSION_EXPIRED && !skipped) {
                                     again();
                                     return;
                                 }

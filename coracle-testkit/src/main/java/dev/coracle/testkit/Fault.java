@@ -119,5 +119,7 @@ public enum Fault {
     /** A member misses changes of the members, and loses its power in the append by which it catches up. */
     TORN_APPEND,
     /** A member is told to campaign. */
-    CAMPAIGN
+    CAMPAIGN,
+    /** A command throws in the state machine of every member, and the operator restarts them to skip it. */
+    THROWING_COMMAND
 }

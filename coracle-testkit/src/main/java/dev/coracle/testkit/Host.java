@@ -27,6 +27,7 @@ final class Host {
     private long diskHangsUntilNanos;
     private long machineHangsUntilNanos;
     private boolean applicationThrows;
+    private boolean nextCommandThrows;
 
     /** The file whose last write the next power cut tears; null if that keeps a random choice of the unsynced writes. */
     private @Nullable Path torn;
@@ -213,6 +214,17 @@ final class Host {
         return applicationThrows;
     }
 
+    /** Makes the next command that is sent by way of this host throw in every state machine. */
+    void spoilNextCommand() {
+        nextCommandThrows = true;
+    }
+
+    boolean takeSpoiledCommand() {
+        boolean spoiled = nextCommandThrows;
+        nextCommandThrows = false;
+        return spoiled;
+    }
+
     void setApplicationThrows(boolean value) {
         applicationThrows = value;
     }
@@ -235,6 +247,7 @@ final class Host {
         hangDisk(0);
         hangMachine(0);
         applicationThrows = false;
+        nextCommandThrows = false;
         clock.setDrift(0);
         disk.clearFault();
         disk.setCapacity(Long.MAX_VALUE);

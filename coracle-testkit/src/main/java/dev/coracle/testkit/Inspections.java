@@ -3,7 +3,9 @@ package dev.coracle.testkit;
 import dev.coracle.ClusterClient;
 import dev.coracle.Member;
 import dev.coracle.MemberReport;
+import dev.coracle.Raft;
 import dev.coracle.RaftStatus;
+import dev.coracle.Verification;
 import dev.coracle.node.Clock;
 import dev.coracle.raft.RawNode;
 import java.io.ByteArrayOutputStream;
@@ -95,7 +97,7 @@ final class Inspections<C, R extends @Nullable Object> {
             return;
         }
         SimProcess process = cluster.process(host);
-        switch (random.nextInt(10)) {
+        switch (random.nextInt(11)) {
             case 0 -> check(calls.block(process, "Raft.status/0", REQUEST, raft::status), this::checkStatus);
             case 1 -> check(calls.make(process, "Raft.statusAsync/0", REQUEST, raft::statusAsync), this::checkStatus);
             case 2 -> check(calls.make(process, "Raft.reports/0", REPORTS, raft::reports), this::checkReports);
@@ -108,6 +110,7 @@ final class Inspections<C, R extends @Nullable Object> {
             case 6 -> write(host, index -> readAt(random.nextInt(cluster.hosts()), index));
             case 7 -> write(host, index -> awaitAppliedEverywhere(host, index));
             case 8 -> save(host);
+            case 9 -> verify(process, raft);
             default -> {
                 // Two operators who do not know of each other.
                 save(host);
@@ -116,6 +119,27 @@ final class Inspections<C, R extends @Nullable Object> {
                         () -> write(host, index -> save(host)));
             }
         }
+    }
+
+    private void verify(SimProcess process, Raft<?, ?, ?> raft) {
+        ClusterClient client = console.get();
+        Duration timeout = Duration.ofMillis(random.nextInt(100, 3_000));
+        long acknowledged = ledger.acknowledgedIndex();
+        CompletableFuture<Verification> call = random.nextBoolean()
+                ? calls.make(process, "Raft.verify/1", timeout, () -> raft.verify(timeout))
+                : remotely("ClusterClient.verify/1", timeout, () -> client.verify(timeout));
+        check(call, result -> {
+            cluster.note("verified " + result.digests().keySet() + " at " + result.index() + ": " + result.problems());
+            require(
+                    Invariant.EQUAL_STATES_VERIFY,
+                    result.differing().isEmpty()
+                            && result.problems().stream()
+                                    .noneMatch(text -> text.contains("not pinned") || text.contains("threw"))
+                            && (result.digests().isEmpty()
+                                    ? !result.problems().isEmpty()
+                                    : result.index() > acknowledged),
+                    result + ", and " + acknowledged + " was acknowledged before the call");
+        });
     }
 
     private void save(int host) {

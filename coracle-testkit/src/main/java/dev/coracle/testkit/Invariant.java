@@ -53,5 +53,9 @@ public enum Invariant {
     /** No request is served by another cluster, and an emptied founder stays stopped once its first cluster has called. */
     CLUSTERS_APART,
     /** While a majority is healthy and connected, a write succeeds within 20 election timeouts, whatever the rest suffers. */
-    MAJORITY_SERVES
+    MAJORITY_SERVES,
+    /** A command that throws is named by the stop. Once its entry is skipped, neither it nor a retry is applied. */
+    SKIPPED_ONCE,
+    /** A verification covers what was acknowledged before, and reports no difference between equal states. */
+    EQUAL_STATES_VERIFY
 }

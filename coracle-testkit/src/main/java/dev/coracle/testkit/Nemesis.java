@@ -24,6 +24,7 @@ final class Nemesis {
     private static final int MOST_OVERLOADS = 3;
     private static final int MOST_CHALLENGES = 12;
     private static final int MOST_MOVES = 2;
+    private static final int MOST_THROWING_COMMANDS = 2;
     private static final Set<Fault> COST_A_DISK =
             EnumSet.of(Fault.EMPTY_DISK, Fault.EMPTY_CONTAINER, Fault.EMPTY_FOUNDER, Fault.ROTTEN_LOG);
 
@@ -442,6 +443,8 @@ final class Nemesis {
                         && changeBeside(voters.subList(voters.size() / 2 + 1, voters.size()), change);
             }
             case TORN_APPEND -> ifUp(host, () -> tearAppend(host, chance));
+            case THROWING_COMMAND ->
+                done.getOrDefault(fault, 0) < MOST_THROWING_COMMANDS && ifUp(host, machine::spoilNextCommand);
             case CAMPAIGN -> members.campaign(host);
         };
     }

@@ -113,6 +113,7 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
     private final Map<SimProcess, Seat> byProcess = new HashMap<>();
     private final Invariants invariants = new Invariants(this::fail);
     private final Calls calls = new Calls(this::fail);
+    private final SkipSettings skips = new SkipSettings(this::fail);
 
     /** The hosts of clients and of other clusters. */
     private final List<Host> outsiders = new ArrayList<>();
@@ -286,6 +287,7 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
                 .segmentBytes(SEGMENT_BYTES)
                 .tickInterval(TICK)
                 .requestTimeout(REQUEST_TIMEOUT));
+        skips.configure(seat.host, builder);
         note("host " + number + ": a member starts, run " + seat.run);
         process.start(() -> {
             try {
@@ -295,6 +297,7 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
                 var unused = started.stopped().thenAccept(reason -> stopped(seat, process, reason));
             } catch (StartException | StorageException e) {
                 seat.startFailure = e;
+                skips.onStop(seat.host, String.valueOf(e.getMessage()), e.getCause());
                 if (!seat.damaged && saysDamaged(e)) {
                     fail(Invariant.SOUND_DISK_ACCEPTED, "host " + number + " refuses its disk: " + e.getMessage());
                 }
@@ -311,7 +314,8 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
         boolean environment = cause instanceof StorageException
                 || cause instanceof StartException
                 || (seat.damaged && cause instanceof Check.LostEntriesException);
-        if (reason.kind() == StopReason.Kind.FAILED && !environment) {
+        boolean skippable = skips.onStop(seat.host, reason.text(), cause);
+        if (reason.kind() == StopReason.Kind.FAILED && !skippable && !environment) {
             fail(Invariant.OWN_INVARIANTS, seat.host.address() + " stops: " + cause);
         }
         note(seat.host.address() + ": stops: " + reason.kind() + ", " + reason.text());
@@ -465,6 +469,10 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
     /** The process of a host that is up. */
     SimProcess process(int host) {
         return Objects.requireNonNull(seat(host).host.process());
+    }
+
+    SkipSettings skips() {
+        return skips;
     }
 
     Calls calls() {

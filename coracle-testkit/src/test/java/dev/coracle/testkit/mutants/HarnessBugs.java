@@ -224,6 +224,12 @@ final class HarnessBugs {
                     "sessions.restore(head.sessions());",
                     "sessions.restore(Sessions.none());"),
             new Mutant(
+                    "a session forgets that its command was skipped",
+                    ONCE,
+                    "internal/state/Replica.java",
+                    "sessions.refused(command, index);",
+                    ""),
+            new Mutant(
                     "a command of a session is applied each time that it comes",
                     ONCE,
                     "internal/state/Sessions.java",
