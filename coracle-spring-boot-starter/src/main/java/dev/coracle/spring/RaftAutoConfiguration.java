@@ -18,6 +18,7 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.Environment;
 
 /**
  * Starts a member that replicates the application's {@link StateMachine}, as a bean of type {@link Raft}.
@@ -44,12 +45,14 @@ public class RaftAutoConfiguration {
     Raft<?, ?, ?> raft(
             StateMachine<?, ?> machine,
             RaftProperties properties,
+            Environment environment,
             ConfigurableListableBeanFactory beans,
             ObjectProvider<SslBundles> bundles,
             ObjectProvider<StorageObserver> observer,
             ListenerBeans listeners,
             ObjectProvider<RaftCustomizer<?, ?, ?>> customizers) {
         try {
+            PropertyCheck.run(properties, environment);
             Codecs codecs = new Codecs(beans, machine);
             RaftBuilder<Object, Object, StateMachine<Object, Object>> builder =
                     Raft.builder((StateMachine<Object, Object>) machine, codecs.commands(), codecs.results());

@@ -90,6 +90,13 @@ class RaftAutoConfigurationTest {
     }
 
     @Test
+    void aMisspelledJoinBeginsNoCluster() {
+        member.withPropertyValues("coracle.jion=127.0.0.1:8")
+                .run(context ->
+                        assertThat(context).getFailure().hasMessageContainingAll("coracle.jion", "see coracle.join"));
+    }
+
+    @Test
     void aMemberStartsThoughBeansAreLazy() {
         member.withInitializer(context ->
                         context.addBeanFactoryPostProcessor(new LazyInitializationBeanFactoryPostProcessor()))

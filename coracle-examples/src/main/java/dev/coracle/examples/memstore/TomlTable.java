@@ -159,7 +159,10 @@ final class TomlTable {
                 || !value.canConvertToLong()
                 || value.longValue() < least
                 || value.longValue() > most) {
-            throw bad(key, "must be a whole number from " + least + " to " + most);
+            throw bad(
+                    key,
+                    "must be a whole number from " + least + " to " + most
+                            + (value.isTextual() ? ", without quotes" : ""));
         }
         return value.longValue();
     }
@@ -167,8 +170,8 @@ final class TomlTable {
     /** The duration at {@code key}, from {@code least} to {@code most} seconds: a number of seconds, or a text with a unit. */
     Duration duration(String key, BigDecimal least, BigDecimal most) throws ConfigException {
         JsonNode value = value(key);
-        String rule =
-                "must be a number from " + least + " to " + most + ", in seconds, or such a duration as in \"5s\"";
+        String rule = "must be a number from " + least + " to " + most
+                + " (seconds, without quotes), or have a unit, as in \"5s\"";
         BigDecimal seconds;
         // Infinity and NaN are numbers to TOML, and have no decimal value.
         if (value.isNumber() && Double.isFinite(value.doubleValue())) {
