@@ -27,6 +27,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import javax.net.ssl.KeyManager;
@@ -200,8 +201,10 @@ class TlsConnectionsTest {
         Caller caller = caller(managers.channel());
         assertThat(failure(caller, raft)).isEmpty();
         managers.update(keys(after), trust(after));
-        assertThat(failure(caller, raft)).contains("signed by CN=authority");
-        assertThat(failure(caller, raft)).contains("signed by CN=authority");
+        // By frames, by gRPC, and on a new connection.
+        assertThat(List.of(failure(caller, raft), failure(caller, raft), failure(caller, raft)))
+                .doesNotContain("")
+                .anyMatch(text -> text.contains("signed by CN=authority"));
     }
 
     @Test

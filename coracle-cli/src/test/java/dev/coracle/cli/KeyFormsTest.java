@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.Codec;
 import dev.coracle.Raft;
+import dev.coracle.RaftClient;
 import dev.coracle.TlsFiles;
 import dev.coracle.examples.counter.Counter;
 import java.io.PrintWriter;
@@ -11,6 +12,7 @@ import java.io.StringWriter;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
@@ -19,8 +21,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Each form of key serves a member, and lets the command line talk to it. */
-@Timeout(60)
+/** Each form of key serves a member, and lets a client and the command line talk to it. */
+@Timeout(120)
 class KeyFormsTest {
     private static final Path FIXTURES = Path.of("../coracle-framework/src/test/resources/tls");
 
@@ -65,15 +67,23 @@ class KeyFormsTest {
     }
 
     private static void use(Path certificate, Path key, Path authorities, Path password) throws Exception {
+        TlsFiles files = TlsFiles.builder(authorities)
+                .certificate(certificate, key)
+                .passwordFile(password)
+                .read();
         try (var raft = Raft.builder(new Counter(), Codec.int64(), Codec.int64())
-                .raftAddress("127.0.0.1:0")
-                .inMemory()
-                .tls(TlsFiles.builder(authorities)
-                        .certificate(certificate, key)
-                        .passwordFile(password)
-                        .read())
-                .certificateRoles(true)
-                .start()) {
+                        .raftAddress("127.0.0.1:0")
+                        .inMemory()
+                        .tls(files)
+                        .certificateRoles(true)
+                        .start();
+                var client = RaftClient.builder(Codec.int64(), Codec.int64())
+                        .addresses(raft.raftAddress())
+                        .tls(files.channel())
+                        .requestTimeout(Duration.ofSeconds(60))
+                        .open()) {
+            // The client goes first: on a loaded machine, a JVM's first handshake can outlast the command's timeout.
+            assertThat(client.propose(1L).join()).isOne();
             List<String> arguments = new ArrayList<>(List.of(
                     "cluster",
                     "members",
