@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionException;
@@ -103,6 +104,8 @@ class ReleasedMemberTest {
         Process founder = startFounder(version, folder.resolve("1"));
         try (Raft<Long, Long, Sum> second =
                 builder(folder.resolve("2")).join(addressOf(founder)).start()) {
+            assertThat(second.verify(Duration.ofMinutes(1)).join().problems())
+                    .containsExactly("node 1 cannot be compared: it runs an older version of Coracle");
             second.transferLeadership(second.id()).join();
             try (Raft<Long, Long, Sum> third =
                     builder(folder.resolve("3")).join(second.raftAddress()).start()) {

@@ -154,10 +154,11 @@ public final class LocalDigest implements AutoCloseable {
             boolean commandsFollowed = commands.lastIndex() > index;
             boolean pinned = !commandsFollowed || digestNextPin().equals(first);
             unpin();
+            String unpinned = "it wrote two different snapshots of index " + index
+                    + ", so its state is not pinned, or writeTo depends on more than the state";
             progress = pinned
                     ? new DigestReply(DigestReply.Stage.DONE, first, index, members, commandsFollowed)
-                    : DigestReply.failed("it wrote two different snapshots of index " + index
-                            + ", so its state is not pinned, or writeTo depends on more than the state");
+                    : new DigestReply(DigestReply.Stage.FAILED, unpinned, 0, List.of(), true);
         }
 
         private String digestNextPin() {

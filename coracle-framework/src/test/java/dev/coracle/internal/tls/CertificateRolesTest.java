@@ -44,9 +44,14 @@ class CertificateRolesTest {
             "list the members",
                     files -> withCluster(files, cluster -> cluster.members().join()),
             "send commands, queries and sessions", CertificateRolesTest::propose,
-            "read the status, take a snapshot or a backup",
+            "read the status, verify, take a snapshot or a backup",
                     files -> withCluster(files, cluster -> {
                         MemberReport report = cluster.status().join().get(0);
+                        assertThat(cluster.verify(Duration.ofMinutes(1))
+                                        .join()
+                                        .digests()
+                                        .isEmpty())
+                                .isNotEqualTo(report.isAnswered());
                         if (!report.isAnswered()) {
                             throw new IllegalStateException(report.silence());
                         }

@@ -1,0 +1,46 @@
+package dev.coracle.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.coracle.RaftException;
+import java.time.Duration;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class SlowVerificationTest {
+    private static final Duration LONG = Duration.ofMinutes(1);
+
+    @Test
+    void slowMembersAreNamedAndTheOthersCompared() {
+        StoreWorkload store = new StoreWorkload();
+        try (var cluster =
+                new SimulatedCluster<>(1, store::newMachine, store.commands(), store.results(), builder -> builder)) {
+            IntStream.range(0, 3).forEach(host -> cluster.addHost());
+            IntStream.range(0, 3).forEach(host -> cluster.startFirst(host, 3));
+            cluster.run(Duration.ofSeconds(3));
+            var leader = cluster.member(cluster.leader());
+            int slow = (cluster.leader() + 1) % 3;
+
+            assertThat(leader.verify(LONG).join().digests()).hasSize(3);
+            assertThat(leader.verify(Duration.ofMillis(150)).join().problems())
+                    .hasSize(3)
+                    .allMatch(text -> text.endsWith("raise the timeout"));
+
+            cluster.host(slow).hangMachine(LONG.toNanos());
+            assertThat(leader.verify(LONG).join().problems())
+                    .singleElement()
+                    .asString()
+                    .startsWith("node " + (slow + 1) + " cannot be compared: it is behind");
+
+            cluster.after(Duration.ofMillis(70), () -> cluster.crash(slow));
+            assertThat(leader.verify(LONG).join().problems())
+                    .singleElement()
+                    .asString()
+                    .contains("it does not answer");
+
+            cluster.isolate(cluster.leader());
+            assertThatThrownBy(() -> leader.verify(LONG).join()).hasCauseInstanceOf(RaftException.class);
+        }
+    }
+}
