@@ -4,6 +4,7 @@ import dev.coracle.Codec;
 import dev.coracle.CommandRefusedException;
 import dev.coracle.EntryInfo;
 import dev.coracle.StateMachine;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -53,6 +54,7 @@ final class Agreement<C, R extends @Nullable Object> {
     private final Map<Long, Taken> snapshots = new HashMap<>();
     private @Nullable Violation violation;
     private long restored;
+    private boolean restoresMustSucceed;
 
     Agreement(Supplier<? extends StateMachine<C, R>> machines, Codec<C> commands, Codec<R> results) {
         this.machines = machines;
@@ -63,6 +65,11 @@ final class Agreement<C, R extends @Nullable Object> {
     /** A state machine under watch, for one run of the member of that name. */
     Watched watch(String member) {
         return new Watched(member, machines.get());
+    }
+
+    /** Makes an exception from {@code restore} a violation. A scenario of one's own may intend it. */
+    void requireRestoresToSucceed() {
+        restoresMustSucceed = true;
     }
 
     /** What two members differ in; null if they have agreed so far. */
@@ -238,7 +245,7 @@ final class Agreement<C, R extends @Nullable Object> {
             count = new DataInputStream(in).readLong();
             source = new Source(source.member, count);
             restored++;
-            machine.restore(in);
+            restoreMachine(in.readAllBytes());
             long state = currentState();
             Taken written = snapshots.putIfAbsent(count, new Taken(state, source));
             if (written != null && written.state != state) {
@@ -248,6 +255,21 @@ final class Agreement<C, R extends @Nullable Object> {
                                 + ", and then wrote a different one: "
                                 + (hadState ? "restore must discard the older state that the member had; " : "")
                                 + WRITE_ALL + "; equal states must be written alike");
+            }
+        }
+
+        /** Takes bytes, so that a fault of the disk is not blamed on the machine. */
+        private void restoreMachine(byte[] state) throws IOException {
+            try {
+                machine.restore(new ByteArrayInputStream(state));
+            } catch (IOException | RuntimeException e) {
+                if (restoresMustSucceed) {
+                    fail(
+                            Invariant.SNAPSHOTS_ALIKE,
+                            source.member + " cannot restore the snapshot after command " + count + " (" + e + "): "
+                                    + WRITE_ALL);
+                }
+                throw e;
             }
         }
 

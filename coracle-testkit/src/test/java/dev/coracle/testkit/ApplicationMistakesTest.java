@@ -50,6 +50,9 @@ class ApplicationMistakesTest {
 
         @Override
         public void restore(InputStream in) throws IOException {
+            if (mistake.equals("short")) {
+                throw new IOException("too short");
+            }
             if (!mistake.equals("noclear")) {
                 names.clear();
             }
@@ -116,6 +119,13 @@ class ApplicationMistakesTest {
                         .faults(Set.of())
                         .run(1))
                 .hasMessageFindingMatch("commands alone\n  command: ada(\n  member \\d: id-\\S+){2}");
+    }
+
+    @Test
+    void aFailingRestoreIsNotBlamedOnTheCluster() {
+        assertThatThrownBy(
+                        () -> Simulation.of(() -> new Toggles("short")).hosts(3).run(1))
+                .hasMessageContainingAll("cannot restore the snapshot", "too short", "flush");
     }
 
     @Test

@@ -46,7 +46,6 @@ class FurtherTypesTest {
             MonthDay j,
             Period k) {}
 
-    @SuppressWarnings("ArrayRecordComponent")
     record Rows<T>(int[][] numbers, T[] values, String... names) {}
 
     record Page<T>(List<T> items, Page<T> next) {}
