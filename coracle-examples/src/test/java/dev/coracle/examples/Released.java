@@ -1,12 +1,14 @@
 package dev.coracle.examples;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The released versions in {@code shared/released}: a folder each, with directories that its members wrote. */
@@ -55,5 +57,22 @@ public final class Released {
             }
         }
         return contents;
+    }
+
+    /** Runs a class of the tests in a process of its own, on the jars of a version. */
+    public static Process start(Path version, Class<?> main, String... arguments) throws IOException {
+        String classPath;
+        try (Stream<Path> jars = Files.list(version)) {
+            // The released classes come first and hide those of today; behind them are the libraries.
+            classPath = Stream.concat(
+                            jars.map(Path::toString).filter(name -> name.endsWith(".jar")),
+                            Stream.of(System.getProperty("java.class.path")))
+                    .collect(Collectors.joining(File.pathSeparator));
+        }
+        List<String> command = ThisProgram.command(ThisProgram.SMALL, classPath, main.getName());
+        command.addAll(List.of(arguments));
+        return new ProcessBuilder(command)
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start();
     }
 }

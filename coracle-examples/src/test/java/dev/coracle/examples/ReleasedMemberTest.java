@@ -9,10 +9,8 @@ import dev.coracle.RaftBuilder;
 import dev.coracle.StateMachine;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
-import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,8 +18,6 @@ import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -73,19 +69,7 @@ class ReleasedMemberTest {
     }
 
     private Process startFounder(Path version, Path directory) throws IOException {
-        String classPath;
-        try (Stream<Path> jars = Files.list(version)) {
-            // The released classes come first and hide those of today; behind them are the libraries.
-            classPath = Stream.concat(
-                            jars.map(Path::toString).filter(name -> name.endsWith(".jar")),
-                            Stream.of(System.getProperty("java.class.path")))
-                    .collect(Collectors.joining(File.pathSeparator));
-        }
-        List<String> command = ThisProgram.command(ThisProgram.SMALL, classPath, Founder.class.getName());
-        command.add(directory.toString());
-        return new ProcessBuilder(command)
-                .redirectError(ProcessBuilder.Redirect.INHERIT)
-                .start();
+        return Released.start(version, Founder.class, directory.toString());
     }
 
     /** Skips log lines that come before the address. */

@@ -36,6 +36,7 @@ final class Application<C, R extends @Nullable Object, S extends StateMachine<C,
 
     private final Workload<C, R, S> workload;
     private final Ledger ledger;
+    private final Releases releases;
     private final SplittableRandom random;
     private final Codec<Numbered<C>> commands;
     private final Codec<Numbered<R>> results;
@@ -55,9 +56,10 @@ final class Application<C, R extends @Nullable Object, S extends StateMachine<C,
 
     private int requests;
 
-    Application(Workload<C, R, S> workload, Ledger ledger, SplittableRandom random) {
+    Application(Workload<C, R, S> workload, Ledger ledger, Releases releases, SplittableRandom random) {
         this.workload = workload;
         this.ledger = ledger;
+        this.releases = releases;
         this.random = random;
         this.commands = Numbered.codec(workload.commands());
         this.results = Numbered.codec(workload.results());
@@ -79,6 +81,7 @@ final class Application<C, R extends @Nullable Object, S extends StateMachine<C,
     /** Numbers an action that is sent by way of a host. */
     Numbered<C> request(Workload.Action<C, R, S> action, Host asked) {
         int number = ++requests;
+        releases.assign(number, true);
         Function<? super S, ? extends R> query = action.query();
         if (query != null) {
             queries.put(number, query);
@@ -90,7 +93,8 @@ final class Application<C, R extends @Nullable Object, S extends StateMachine<C,
 
     /** A command that goes through the log and leaves the workload's state as it is. */
     Numbered<C> emptyWrite() {
-        return new Numbered<>(++requests, null);
+        releases.assign(++requests, false);
+        return new Numbered<>(requests, null);
     }
 
     boolean throwsInApply(Numbered<C> request) {
@@ -121,6 +125,8 @@ final class Application<C, R extends @Nullable Object, S extends StateMachine<C,
                         machine,
                         Codec.of(commands::encode, bytes -> decode(host, bytes)),
                         Codec.of(this::encode, results::decode))
+                .applicationVersion(releases.install(host))
+                .commandVersion(releases::neededBy)
                 .commandCheck(command -> check(host, command))
                 .listener(new RaftListener() {
                     @Override
@@ -199,6 +205,7 @@ final class Application<C, R extends @Nullable Object, S extends StateMachine<C,
             if (throwsInApply(request)) {
                 throw new SkipSettings.BadCommandException(request.number(), entry.index());
             }
+            releases.onApplied(Objects.requireNonNull(host), request);
             C command = request.value();
             R result = command == null ? null : state.apply(command, entry);
             ledger.onApplied(request.number(), entry.index());

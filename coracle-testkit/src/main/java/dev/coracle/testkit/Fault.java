@@ -121,5 +121,7 @@ public enum Fault {
     /** A member is told to campaign. */
     CAMPAIGN,
     /** A command throws in the state machine of every member, and the operator restarts them to skip it. */
-    THROWING_COMMAND
+    THROWING_COMMAND,
+    /** Members are upgraded one by one while clients send new commands; one is rolled back, or an older one joins. */
+    MIXED_VERSIONS
 }

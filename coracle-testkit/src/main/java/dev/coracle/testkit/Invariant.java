@@ -57,5 +57,7 @@ public enum Invariant {
     /** A command that throws is named by the stop. Once its entry is skipped, neither it nor a retry is applied. */
     SKIPPED_ONCE,
     /** A verification covers what was acknowledged before, and reports no difference between equal states. */
-    EQUAL_STATES_VERIFY
+    EQUAL_STATES_VERIFY,
+    /** No member meets a command that needs a newer version of the application. */
+    VERSIONS_SUFFICE
 }

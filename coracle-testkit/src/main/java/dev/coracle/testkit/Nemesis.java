@@ -43,6 +43,7 @@ final class Nemesis {
     private final NetworkFaults network;
     private final DiskFaults disks;
     private final MemberFaults members;
+    private final VersionFaults versions;
     private final OtherClusters otherClusters;
     private final FaultTimer timer;
     private final Availability availability;
@@ -84,6 +85,7 @@ final class Nemesis {
             Availability.Writer writer,
             MemberFaults members,
             OtherClusters otherClusters,
+            Releases releases,
             boolean clocksJump) {
         this.clocksJump = clocksJump;
         this.cluster = cluster;
@@ -98,6 +100,7 @@ final class Nemesis {
         this.network = new NetworkFaults(cluster, timer, () -> calm);
         this.disks = new DiskFaults(cluster, operator);
         this.members = members;
+        this.versions = new VersionFaults(cluster, releases, operator, members, writer, timer, () -> calm);
         List<Fault> chosen = new ArrayList<>();
         for (Fault fault : allowed) {
             // Each seed has its own mixture, so that also few faults meet each other often.
@@ -445,6 +448,10 @@ final class Nemesis {
             case TORN_APPEND -> ifUp(host, () -> tearAppend(host, chance));
             case THROWING_COMMAND ->
                 done.getOrDefault(fault, 0) < MOST_THROWING_COMMANDS && ifUp(host, machine::spoilNextCommand);
+            case MIXED_VERSIONS -> {
+                versions.strike(host, chance);
+                yield true;
+            }
             case CAMPAIGN -> members.campaign(host);
         };
     }

@@ -228,7 +228,8 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
             int segmentBytes = 8_192 << random.nextInt(4);
             long pendingBytes = random.nextInt(4) == 0 ? 8_192 << random.nextInt(4) : 64 << 20;
             Ledger ledger = new Ledger(this::violated);
-            Application<C, R, S> application = new Application<>(workload, ledger, random.split());
+            Releases releases = new Releases(this::violated);
+            Application<C, R, S> application = new Application<>(workload, ledger, releases, random.split());
             cluster = new SimulatedCluster<>(
                     random.nextLong(),
                     application::newMachine,
@@ -261,7 +262,7 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
             Set<Fault> ordered = EnumSet.noneOf(Fault.class);
             ordered.addAll(faults);
             SplittableRandom troubles = random.split();
-            var remote = remoteClient(application);
+            var remote = remoteClient(application, releases);
             RemoteClient<ClusterClient> console = console();
             clients = new Clients<>(
                     cluster, application, ledger, remote, workload, random.split(), ACTIONS, plan, manners);
@@ -280,16 +281,19 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
                     inspections::write,
                     new MemberFaults(cluster, operator, console),
                     others,
+                    releases,
                     !manners.leases());
         }
 
-        private RemoteClient<RaftClient<Numbered<C>, Numbered<R>>> remoteClient(Application<C, R, S> application) {
+        private RemoteClient<RaftClient<Numbered<C>, Numbered<R>>> remoteClient(
+                Application<C, R, S> application, Releases releases) {
             return new RemoteClient<>(
                     cluster.bootClient(),
                     world -> RaftClient.builder(application.commands(), application.results())
                             .addresses(cluster.addresses())
                             .requestTimeout(SimulatedCluster.REQUEST_TIMEOUT)
                             .maxEntryBytes(MOST_COMMAND_BYTES)
+                            .commandVersion(releases::neededBy)
                             .open(world),
                     (process, client) -> cluster.calls().run(process, "RaftClient.close/0", client::close));
         }

@@ -15,6 +15,7 @@ final class HarnessBugs {
     private static final String COPIED = "directories that were copied";
     private static final String SERVES = "a healthy majority serves";
     private static final String ENDS = "everything ends";
+    private static final String VERSIONS = "mixed versions";
 
     /** Each is found; the report of {@link HarnessBugsTest} says after how many seeds. */
     static final List<Mutant> ALL = List.of(
@@ -283,6 +284,18 @@ final class HarnessBugs {
                     "node/Lease.java",
                     "        held = false;\n        endedTerm = leaderTerm;\n",
                     ""),
+            new Mutant(
+                    "a version is required before the way back is closed",
+                    VERSIONS,
+                    "internal/version/VersionRaise.java",
+                    "askAll(members, needed, () -> finish(members))",
+                    "finish(members)"),
+            new Mutant(
+                    "a joiner's version is not checked",
+                    VERSIONS,
+                    "internal/version/VersionFloor.java",
+                    "if (floor.isNone()) {",
+                    "if (floor.level() >= 0) {"),
             new Mutant(
                     "an id is given away twice",
                     WHO,

@@ -1,0 +1,82 @@
+package dev.coracle.testkit;
+
+import java.time.Duration;
+import java.util.SplittableRandom;
+import java.util.function.BooleanSupplier;
+
+/** Rolls out new versions of the {@link Application} and rolls single members back, while clients use the new commands. */
+final class VersionFaults {
+    private static final long ROLLOUT_NANOS = 2 * Nemesis.TIMEOUT_NANOS;
+    private static final int WRITES = 12;
+
+    private final SimulatedCluster<?, ?> cluster;
+    private final Releases releases;
+    private final Operator operator;
+    private final MemberFaults members;
+    private final Availability.Writer writer;
+    private final FaultTimer timer;
+    private final BooleanSupplier calm;
+
+    VersionFaults(
+            SimulatedCluster<?, ?> cluster,
+            Releases releases,
+            Operator operator,
+            MemberFaults members,
+            Availability.Writer writer,
+            FaultTimer timer,
+            BooleanSupplier calm) {
+        this.cluster = cluster;
+        this.releases = releases;
+        this.operator = operator;
+        this.members = members;
+        this.writer = writer;
+        this.timer = timer;
+        this.calm = calm;
+    }
+
+    /** Upgrades each host at a random time. Before or after the first new command, the previous version comes back. */
+    void strike(int victim, SplittableRandom chance) {
+        releases.publish();
+        for (int i = 0; i < cluster.hosts(); i++) {
+            int host = i;
+            within(ROLLOUT_NANOS, chance, () -> {
+                if (!cluster.isUp(host) || releases.isOutdated(cluster.host(host))) {
+                    restart(host, chance);
+                }
+            });
+        }
+        for (int i = 0; i < WRITES; i++) {
+            within(
+                    4 * ROLLOUT_NANOS,
+                    chance,
+                    () -> releases.withNewCommands(() -> writer.write(chance.nextInt(cluster.hosts()), index -> {})));
+        }
+        within(
+                5 * ROLLOUT_NANOS,
+                chance,
+                () -> rollBack(chance.nextBoolean() && members.join(1) ? cluster.hosts() - 1 : victim, chance));
+    }
+
+    /** Starts the previous version once. The host's next start has the newest one again. */
+    private void rollBack(int host, SplittableRandom chance) {
+        cluster.note("host " + host + ": is rolled back");
+        releases.withPreviousVersion(() -> restart(host, chance));
+    }
+
+    private void restart(int host, SplittableRandom chance) {
+        if (chance.nextBoolean()) {
+            cluster.crash(host);
+        } else if (cluster.isUp(host)) {
+            cluster.kill(host);
+        }
+        operator.start(host);
+    }
+
+    private void within(long nanos, SplittableRandom chance, Runnable action) {
+        timer.after(Duration.ofNanos(chance.nextLong(nanos)), () -> {
+            if (!calm.getAsBoolean()) {
+                action.run();
+            }
+        });
+    }
+}
