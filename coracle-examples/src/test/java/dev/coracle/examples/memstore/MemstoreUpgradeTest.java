@@ -8,6 +8,8 @@ import dev.coracle.MemberReport;
 import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
 import dev.coracle.RaftException;
+import dev.coracle.codec.Bincode;
+import dev.coracle.codec.CodecException;
 import dev.coracle.examples.Await;
 import dev.coracle.examples.Ports;
 import dev.coracle.examples.Released;
@@ -30,8 +32,6 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import dev.coracle.codec.CodecException;
-import dev.coracle.codec.Bincode;
 import picocli.CommandLine;
 
 /** Upgrades three members of each release, the leader first, while values are inserted and deleted. */
@@ -58,7 +58,10 @@ class MemstoreUpgradeTest {
                 String[] member = line.split("\t", -1);
                 try (Raft<MapCommand, Boolean, HashStore> raft = running.remove(line)) {
                     if (raft == null) {
-                        var builder = Raft.builder(new HashStore(), deletes ? MapCommand.CODEC : new InsertsOnly(), deletes ? MapCommand.RESULT : new NoResult())
+                        var builder = Raft.builder(
+                                        new HashStore(),
+                                        deletes ? MapCommand.CODEC : new InsertsOnly(),
+                                        deletes ? MapCommand.RESULT : new NoResult())
                                 .dataDirectory(Path.of(member[0]))
                                 .raftAddress(member[1])
                                 .requestTimeout(Duration.ofSeconds(30));
@@ -79,23 +82,38 @@ class MemstoreUpgradeTest {
     }
 
     /** The commands of the first release, whose members propose nothing here. */
-private static final class InsertsOnly implements Codec<MapCommand> {
-@Override public byte[] encode(MapCommand command) { throw new UnsupportedOperationException(); }
+    private static final class InsertsOnly implements Codec<MapCommand> {
+        @Override
+        public byte[] encode(MapCommand command) {
+            throw new UnsupportedOperationException();
+        }
 
-@Override public MapCommand decode(byte[] bytes) {
-Bincode.Reader in = new Bincode.Reader(bytes);
-try { in.variant(1, "command"); return new Insert(in.u64("key"), in.string("value")); }
-catch (CodecException e) { throw new IllegalArgumentException(e); }
-}
-}
+        @Override
+        public MapCommand decode(byte[] bytes) {
+            Bincode.Reader in = new Bincode.Reader(bytes);
+            try {
+                in.variant(1, "command");
+                return new Insert(in.u64("key"), in.string("value"));
+            } catch (CodecException e) {
+                throw new IllegalArgumentException(e);
+            }
+        }
+    }
 
-private static final class NoResult implements Codec<Boolean> {
-@Override public byte[] encode(Boolean result) { return new byte[0]; }
+    private static final class NoResult implements Codec<Boolean> {
+        @Override
+        public byte[] encode(Boolean result) {
+            return new byte[0];
+        }
 
-@Override public Boolean decode(byte[] bytes) { return true; }
-}
+        @Override
+        public Boolean decode(byte[] bytes) {
+            return true;
+        }
+    }
 
-@TempDir Path folder;
+    @TempDir
+    Path folder;
 
     private final Map<Integer, Raft<MapCommand, Boolean, HashStore>> upgraded = new ConcurrentHashMap<>();
 

@@ -1,14 +1,15 @@
 package dev.coracle.internal.state;
 
-import org.junit.jupiter.api.Test;
-import java.nio.file.Path;
-import org.junit.jupiter.api.io.TempDir;
-import dev.coracle.node.FileDisk;
-import java.nio.file.Files;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.settings.Version;
-import static org.assertj.core.api.Assertions.assertThat;
+import dev.coracle.node.FileDisk;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.HexFormat;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** The stored forms of a required version, which every later version must read. */
 class RequiredVersionFormatTest {
@@ -25,7 +26,8 @@ class RequiredVersionFormatTest {
     void theMemberTable() throws Exception {
         byte[] table = HexFormat.of().parseHex("02000000000000000100000000000000000000000300000007");
         assertThat(MemberTable.EMPTY.withRequired(REQUIRED).encode()).isEqualTo(table);
-        assertThat(MemberTable.decode(table).withRequired(new Version(3, 6)).required()).isEqualTo(REQUIRED);
+        assertThat(MemberTable.decode(table).withRequired(new Version(3, 6)).required())
+                .isEqualTo(REQUIRED);
     }
 
     @Test
