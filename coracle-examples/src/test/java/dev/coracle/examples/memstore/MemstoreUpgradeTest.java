@@ -40,6 +40,7 @@ import picocli.CommandLine;
 class MemstoreUpgradeTest {
     private static final String WITHOUT_DELETIONS = "7b47f5f";
     private static final String ANSWER = "answer: ";
+    private static final int SEGMENT_BYTES = 4 << 20;
     private static final Change DELETE = new Change(0, null, null);
 
     /**
@@ -64,6 +65,7 @@ class MemstoreUpgradeTest {
                                         deletes ? MapCommand.RESULT : new NoResult())
                                 .dataDirectory(Path.of(member[0]))
                                 .raftAddress(member[1])
+                                .segmentBytes(SEGMENT_BYTES)
                                 .requestTimeout(Duration.ofSeconds(30));
                         running.put(
                                 line, (member[1].equals(arguments[1]) ? builder : builder.join(arguments[1])).start());
@@ -211,7 +213,8 @@ class MemstoreUpgradeTest {
                         new MemberOptions(),
                         "--raft-addr=" + addresses.get(id - 1),
                         "--data-dir=" + folder.resolve("m" + id))
-                .builder(new HashStore(), MemstoreConfig.DEFAULT);
+                .builder(new HashStore(), MemstoreConfig.DEFAULT)
+                .segmentBytes(SEGMENT_BYTES);
     }
 
     private RaftBuilder<MapCommand, Boolean, HashStore> versioned(int id) throws Exception {
