@@ -337,7 +337,7 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
                         this::failParkedRequests,
                         worker,
                         sender,
-                        digest,
+                        digest::close,
                         runner::releaseMachine));
         for (EntryName entry : settings.skippedEntries) {
             replica.skips().add(settings.name("skipEntry"), entry, file().clusterId());

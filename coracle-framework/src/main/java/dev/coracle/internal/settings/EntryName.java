@@ -7,7 +7,7 @@ import java.util.regex.Pattern;
 public record EntryName(long clusterId, long index) {
     private static final Pattern FORMAT = Pattern.compile("(\\p{XDigit}{1,16}):([1-9]\\d{0,17})");
 
-    /** @throws IllegalArgumentException naming the setting, if the text is malformed */
+    /** Parses a setting's value, or throws an {@link IllegalArgumentException} that names the setting. */
     public static EntryName parse(String setting, String text) {
         Matcher parts = FORMAT.matcher(text);
         if (!parts.matches()) {

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A snapshot that is not pinned can be equally wrong on all members. So the state is pinned twice, and the second pin is
  * written an election timeout after the first: the digests differ if later commands show through.
  */
-public final class LocalDigest implements AutoCloseable {
+public final class LocalDigest {
     private static final int CLOSE_WAIT_SECONDS = 5;
 
     private final long id;
@@ -109,7 +109,6 @@ public final class LocalDigest implements AutoCloseable {
     }
 
     /** Waits for a write in progress, since the application may release its state once the member is closed. */
-    @Override
     public void close() throws InterruptedException {
         closed = true;
         worker.close();

@@ -35,7 +35,6 @@ import org.jspecify.annotations.Nullable;
 public final class Verifier {
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    private final PendingRequests requests;
     private final Route route;
     private final Caller caller;
     private final @Nullable LocalDigest local;
@@ -52,7 +51,6 @@ public final class Verifier {
      */
     public Verifier(
             PendingRequests requests, Caller caller, @Nullable LocalDigest local, long clusterId, long deadlineNanos) {
-        this.requests = requests;
         this.route = requests.route();
         this.caller = caller;
         this.local = local;
