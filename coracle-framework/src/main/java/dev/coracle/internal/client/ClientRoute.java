@@ -50,7 +50,7 @@ public final class ClientRoute extends Route {
     private volatile @Nullable ClientTarget target;
 
     /** The reason why the last search found no leader. */
-    private volatile String noLeaderReason = "no member has reported a leader yet";
+    private volatile String noLeaderReason;
 
     // Confined to the worker.
 
@@ -65,6 +65,7 @@ public final class ClientRoute extends Route {
     /** @param clusterName the name that the cluster must have, or empty for any */
     public ClientRoute(List<String> seeds, String clusterName, Clock clock, Caller caller, World.Worker worker) {
         this.cluster = new ClusterBinding(seeds, clusterName, caller, worker);
+        this.noLeaderReason = String.join(", ", seeds) + ": no member has reported a leader yet";
         this.clock = clock;
         this.caller = caller;
         this.worker = worker;
