@@ -74,6 +74,7 @@ final class Logging {
         queue.setQueueSize(QUEUE_EVENTS);
         queue.setDiscardingThreshold(QUEUE_EVENTS / 8);
         queue.setMaxFlushTime(FLUSH_MILLIS);
+        queue.addFilter(new ClosedStreamFilter());
         queue.addAppender(console);
         queue.start();
 

@@ -78,6 +78,18 @@ class LoggingTest {
     }
 
     @Test
+    void aCallerThatDisconnectsCausesNoStackTrace() {
+        configure(null);
+        Logger grpc = LoggerFactory.getLogger("io.grpc.netty.NettyServerHandler");
+        grpc.warn("Stream Error", new Exception("Stream closed before write could take place"));
+        grpc.warn("Stream Error", new Exception("another reason"));
+        Logging.stop();
+        assertThat(written.toString(StandardCharsets.UTF_8))
+                .contains("another reason")
+                .doesNotContain("Stream closed");
+    }
+
+    @Test
     void noWarningIsDroppedWhenTheQueueIsFull() {
         configure(null);
         Logger logger = LoggerFactory.getLogger("dev.coracle.node");
