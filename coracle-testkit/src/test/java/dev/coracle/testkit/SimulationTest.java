@@ -43,6 +43,8 @@ class SimulationTest {
                     "Raft.isLeader/0",
                     "Raft.members/0",
                     "Raft.dialect/0",
+                    "Raft.certificateExpiry/0",
+                    "Raft.clusterName/0",
                     "Raft.applicationVersion/0",
                     "Raft.lowestApplicationVersion/0",
                     "Raft.requiredApplicationVersion/0",
