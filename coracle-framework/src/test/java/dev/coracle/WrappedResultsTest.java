@@ -43,6 +43,20 @@ class WrappedResultsTest {
     }
 
     @Test
+    void listsAreUnwrapped() throws Exception {
+        Codec<List<String>> lists = Codec.list(Codec.utf8());
+        Codec<String> asList = Codec.of(
+                text -> lists.encode(List.of(text)),
+                bytes -> lists.decode(bytes).get(0));
+        try (Raft<String, String, Echo> member = start(Codec.nullable(asList));
+                RaftClient<String, List<String>> client = RaftClient.builder(Codec.utf8(), lists)
+                        .addresses(member.raftAddress())
+                        .open()) {
+            assertThat(client.propose("hello", Cluster.PATIENCE).join()).containsExactly("hello");
+        }
+    }
+
+    @Test
     void aResultThatOnlyLooksWrappedIsUnchanged() throws Exception {
         try (Raft<String, String, Echo> member = start(Codec.utf8())) {
             assertEchoes(member, Codec.utf8());
