@@ -69,6 +69,15 @@ final class Codecs {
         return beans.getBeanProvider(ResolvableType.forClassWithGenerics(CommandVersions.class, types.getGeneric(0)));
     }
 
+    /** A bean for another type would be ignored, and the commands that it is meant to hold back would stop older members. */
+    void refuseOtherVersions() {
+        String[] names = beans.getBeanNamesForType(CommandVersions.class);
+        if (names.length > 0) {
+            throw new IllegalArgumentException("the bean " + names[0] + " does not match the commands of " + owner
+                    + ": declare it as CommandVersions<" + types.getGeneric(0) + ">");
+        }
+    }
+
     /**
      * The codec of a type.
      *

@@ -1,7 +1,8 @@
 package dev.coracle.spring;
 
-import dev.coracle.Raft;
 import dev.coracle.StopReason;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.LivenessState;
@@ -11,24 +12,25 @@ import org.springframework.context.ApplicationListener;
 /** Marks the application as broken when its member has failed. A member that was removed or closed needs no restart. */
 final class LivenessReporter
         implements SmartInitializingSingleton, ApplicationListener<AvailabilityChangeEvent<LivenessState>> {
-    private final Raft<?, ?, ?> raft;
+    private final CompletableFuture<StopReason> stopped;
     private final ApplicationEventPublisher events;
 
-    LivenessReporter(Raft<?, ?, ?> raft, ApplicationEventPublisher events) {
-        this.raft = raft;
+    /** @param stopped null if the application's test has replaced the member by a mock */
+    LivenessReporter(@Nullable CompletableFuture<StopReason> stopped, ApplicationEventPublisher events) {
+        this.stopped = stopped == null ? new CompletableFuture<>() : stopped;
         this.events = events;
     }
 
     @Override
     public void afterSingletonsInstantiated() {
-        var unused = raft.stopped().thenAccept(this::report);
+        var unused = stopped.thenAccept(this::report);
     }
 
     /** Spring Boot declares the application live after its start, even if the member failed while replaying its log. */
     @Override
     public void onApplicationEvent(AvailabilityChangeEvent<LivenessState> event) {
-        if (event.getState() == LivenessState.CORRECT && raft.stopped().isDone()) {
-            report(raft.stopped().join());
+        if (event.getState() == LivenessState.CORRECT && stopped.isDone()) {
+            var unused = stopped.thenAccept(this::report);
         }
     }
 

@@ -2,6 +2,8 @@ package dev.coracle.spring;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
 import java.util.regex.Pattern;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.beans.PropertyMatches;
@@ -18,8 +20,23 @@ import org.springframework.core.env.Environment;
 
 /** Refuses properties that Spring would silently ignore or misread, so that a member would start empty, alone or without TLS. */
 final class PropertyCheck {
-    /** What other programs call the settings for data, membership and security. */
-    private static final Pattern SYNONYM = Pattern.compile("(ssl|tls|join).*|datadir|peeraddr|companions|certroles");
+    /**
+     * A setting whose default would silently change the member's data, membership or security.
+     *
+     * @param synonyms matches what other programs call it
+     */
+    private record Critical(String setting, boolean isSet, String synonyms) {
+        boolean resembles(String name) {
+            int typos = Math.min(2, (name.length() + 1) / 5);
+            String[] similar =
+                    PropertyMatches.forField(name, RaftProperties.class, typos).getPossibleMatches();
+            return name.matches(synonyms)
+                    || List.of(similar).contains(setting)
+                    || Arrays.equals(
+                            name.chars().sorted().toArray(),
+                            setting.chars().sorted().toArray());
+        }
+    }
 
     /** What only a shell expands, an unresolved placeholder, invisible characters, and UTF-8 that was read as Latin-1. */
     private static final Pattern MANGLED =
@@ -27,8 +44,12 @@ final class PropertyCheck {
 
     private PropertyCheck() {}
 
-    /** Throws an {@link IllegalArgumentException} that names the property and the reason. */
-    static void run(RaftProperties properties, Environment environment) {
+    /**
+     * Throws an {@link IllegalArgumentException} that names the property and the reason.
+     *
+     * @param isCustomized whether the application configures the builder, perhaps from its own properties under the prefix
+     */
+    static void run(RaftProperties properties, Environment environment, boolean isCustomized) {
         try {
             Binder.get(environment)
                     .bind(
@@ -39,7 +60,8 @@ final class PropertyCheck {
             // Spring has bound the properties before, so other failures only mean that the application has its own
             // converters.
             if (e.getCause() instanceof UnboundConfigurationPropertiesException unbound) {
-                unbound.getUnboundProperties().forEach(PropertyCheck::checkUnknown);
+                List<Critical> settings = isCustomized ? List.of() : critical(properties);
+                unbound.getUnboundProperties().forEach(property -> checkUnknown(property, settings));
             }
         }
         Path directory = properties.dataDirectory();
@@ -53,15 +75,30 @@ final class PropertyCheck {
         }
     }
 
-    /** Applications may keep their own properties under the prefix, so only those that resemble a setting are refused. */
-    private static void checkUnknown(ConfigurationProperty property) {
+    private static List<Critical> critical(RaftProperties given) {
+        boolean hasPeers = given.members() != null || given.join() != null || given.bootstrap() != null;
+        return List.of(
+                new Critical("join", hasPeers, "join.*|peeraddr"),
+                new Critical("members", hasPeers, "companions"),
+                new Critical("bootstrap", hasPeers, ""),
+                new Critical("replaces", given.replaces() != null, ""),
+                new Critical("learner", given.learner(), ""),
+                new Critical("clusterName", given.clusterName() != null, ""),
+                new Critical("dialect", given.dialect() != null, ""),
+                new Critical("requireData", given.requireData(), ""),
+                new Critical("ssl", given.ssl() != null && given.ssl().bundle() != null, "(ssl|tls).*"),
+                new Critical("certificateRoles", given.certificateRoles(), "certroles"));
+    }
+
+    /** Applications may keep their own properties under the prefix, so only one that resembles a missing setting is refused. */
+    private static void checkUnknown(ConfigurationProperty property, List<Critical> settings) {
         String name = property.getName().getElement(1, ConfigurationPropertyName.Form.UNIFORM);
         String text = property.getName() + " (" + property.getOrigin() + "): is not a setting of Coracle";
-        String[] similar = PropertyMatches.forField(name, RaftProperties.class, name.length() < 4 ? 0 : 2)
-                .getPossibleMatches();
-        if (similar.length > 0 || SYNONYM.matcher(name).matches()) {
-            throw new IllegalArgumentException(text + "; correct or remove it"
-                    + (similar.length > 0 ? ", see " + RaftProperties.nameOf(similar[0]) : ""));
+        for (Critical critical : settings) {
+            if (!critical.isSet() && critical.resembles(name)) {
+                throw new IllegalArgumentException(
+                        text + "; correct or remove it, see " + RaftProperties.nameOf(critical.setting()));
+            }
         }
         LogFactory.getLog(PropertyCheck.class).warn(text);
     }

@@ -39,7 +39,7 @@ class RaftActuatorAutoConfiguration {
             ObjectProvider<ApplicationAvailability> availability) {
         // Listeners are called in the order of their creation, and the reporter must correct this one's state.
         var unused = availability.getIfUnique();
-        return new LivenessReporter(raft, events);
+        return new LivenessReporter(raft.stopped(), events);
     }
 
     /** The status page, once the application exposes it. */

@@ -52,7 +52,8 @@ public class RaftAutoConfiguration {
             ListenerBeans listeners,
             ObjectProvider<RaftCustomizer<?, ?, ?>> customizers) {
         try {
-            PropertyCheck.run(properties, environment);
+            PropertyCheck.run(
+                    properties, environment, customizers.stream().findAny().isPresent());
             Codecs codecs = new Codecs(beans, machine);
             RaftBuilder<Object, Object, StateMachine<Object, Object>> builder =
                     Raft.builder((StateMachine<Object, Object>) machine, codecs.commands(), codecs.results());
@@ -61,7 +62,12 @@ public class RaftAutoConfiguration {
                 TlsManagers tls = Tls.of(properties.ssl().bundle(), bundles.getObject());
                 builder.tls(tls.server(), tls.channel());
             }
-            codecs.versions().ifAvailable(versions -> builder.commandVersion(versions::neededBy));
+            CommandVersions<Object> versions = codecs.versions().getIfAvailable();
+            if (versions != null) {
+                builder.commandVersion(versions::neededBy);
+            } else if (properties.client() == null) {
+                codecs.refuseOtherVersions();
+            }
             observer.ifUnique(builder::storageObserver);
             listeners.forMember().forEach(builder::listener);
             customizers

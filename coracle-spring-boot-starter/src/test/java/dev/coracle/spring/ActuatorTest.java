@@ -3,6 +3,7 @@ package dev.coracle.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.Raft;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -70,6 +71,15 @@ class ActuatorTest {
                     AvailabilityChangeEvent.publish(context, LivenessState.CORRECT);
                     assertThat(get(web, "/health/liveness").getStatus()).isEqualTo(503);
                 });
+    }
+
+    @Test
+    void aMockedMemberLeavesLivenessAlone() {
+        List<Object> events = new ArrayList<>();
+        LivenessReporter reporter = new LivenessReporter(null, events::add);
+        reporter.afterSingletonsInstantiated();
+        reporter.onApplicationEvent(new AvailabilityChangeEvent<>(this, LivenessState.CORRECT));
+        assertThat(events).isEmpty();
     }
 
     private static void assertServesThePage(MockMvc web) throws Exception {

@@ -17,7 +17,7 @@ class PropertyCheckTest {
     private void check(String... values) {
         TestPropertyValues.of(values).and("coracle.raft-address=127.0.0.1:8").applyTo(environment);
         RaftProperties properties = Binder.get(environment).bindOrCreate("coracle", RaftProperties.class);
-        PropertyCheck.run(properties, environment);
+        PropertyCheck.run(properties, environment, false);
         properties.applyTo(Raft.builder(new Sum(), Codec.int64(), Codec.int64()));
     }
 
@@ -44,6 +44,18 @@ class PropertyCheckTest {
             })
     void aPropertyThatWouldBeMisreadIsRefused(String property) {
         assertThatThrownBy(() -> check("coracle." + property)).hasMessageContaining("coracle");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "coracle.leader.poll=1s coracle.replicas=3 coracle.jobs=2 coracle.json=true coracle.client.timeout=1s",
+                "coracle.data-dir=data coracle.data-directory=${coracle.data-dir}",
+                "coracle.member.name=a coracle.join-host=a coracle.join=${coracle.join-host}:1",
+                "coracle.tls.password=a coracle.ssl.bundle=members"
+            })
+    void similarPropertiesOfTheApplicationAreAccepted(String properties) {
+        check(properties.split(" "));
     }
 
     @Test

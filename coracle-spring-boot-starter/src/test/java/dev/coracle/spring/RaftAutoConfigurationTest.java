@@ -97,6 +97,28 @@ class RaftAutoConfigurationTest {
     }
 
     @Test
+    void aCustomizerMayHaveItsOwnProperties() {
+        member.withPropertyValues("coracle.tls.certificate=member.pem")
+                .withBean(RaftCustomizer.class, () -> builder -> {})
+                .run(context -> assertThat(context).hasNotFailed());
+    }
+
+    static final class VersionsOfObjects implements CommandVersions<Object> {
+        @Override
+        public int neededBy(Object command) {
+            return 2;
+        }
+    }
+
+    @Test
+    void commandVersionsOfAnotherTypeAreNotIgnored() {
+        member.withBean(VersionsOfObjects.class)
+                .run(context -> assertThat(context)
+                        .getFailure()
+                        .hasMessageContaining("declare it as CommandVersions<java.lang.Long>"));
+    }
+
+    @Test
     void aMemberStartsThoughBeansAreLazy() {
         member.withInitializer(context ->
                         context.addBeanFactoryPostProcessor(new LazyInitializationBeanFactoryPostProcessor()))
