@@ -158,6 +158,37 @@ class UpgradeTest {
     }
 
     @Test
+    void concurrentCommandsRaiseTheRequirementAsFarAsAllMembersAllow() {
+        begin(1, 3, 3, 2);
+        CompletableFuture<Long> third = member(0).propose(3L);
+        CompletableFuture<Long> second = member(1).propose(2L);
+        assertThat(member(2).propose(1L).join()).isEqualTo(1);
+        assertThat(second.join()).isEqualTo(2);
+        assertRefused(third, "node 3 has application version 2");
+        assertThat(member(0).requiredApplicationVersion()).isEqualTo(2);
+    }
+
+    @Test
+    void commandsThatWaitForOneRaiseKeepTheirOrder() {
+        begin(1, 2, 2, 2);
+        var commands = IntStream.range(0, 4)
+                .mapToObj(i -> member(0).proposeWithIndex(2L))
+                .toList();
+        assertThat(commands).map(command -> command.join().index()).isSorted();
+    }
+
+    @Test
+    void aHangingMemberIsNamedToEveryCaller() {
+        begin(1, 2, 2, 2);
+        RaftClient<Long, Long> client = cluster.openClient();
+        ClientSession<Long, Long> session = client.openSession().join();
+        cluster.pause(2, LONG);
+        for (Proposer<Long, Long> way : List.<Proposer<Long, Long>>of(member(0), member(1), client, session)) {
+            assertRefused(way.propose(2L), "node 3 does not answer");
+        }
+    }
+
+    @Test
     void aRefusedCommandLeavesTheWayBackOpen() {
         begin(1, 2, 2, 2);
         cluster.crash(2);

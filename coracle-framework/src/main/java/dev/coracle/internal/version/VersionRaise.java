@@ -11,11 +11,13 @@ import dev.coracle.internal.state.Envelope;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.RawNode;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import org.slf4j.Logger;
@@ -42,8 +44,8 @@ public final class VersionRaise implements RequireVersionTask.Leader {
     private final VersionCall calls;
     private final Timing timing;
 
-    /** The raises in progress, which concurrent requests share. Each completes with its failure, if it has one. */
-    private final Map<Version, CompletableFuture<Optional<Failure>>> running = new ConcurrentHashMap<>();
+    /** The requests that share each raise in progress, oldest first. Guarded by itself. */
+    private final Map<Version, List<CompletableFuture<Optional<Failure>>>> running = new HashMap<>();
 
     public VersionRaise(VersionFloor floor, VersionCall calls, Timing timing) {
         this.floor = floor;
@@ -58,7 +60,7 @@ public final class VersionRaise implements RequireVersionTask.Leader {
                     + ", and a cluster of raft-rs's dialect cannot require versions: do not set commandVersion"));
             return;
         }
-        CompletableFuture<Optional<Failure>> outcome = shared(needed, local).copy();
+        CompletableFuture<Optional<Failure>> outcome = shared(needed, local);
         Failure late =
                 Replies.failure(Failure.Kind.CHANGE_PENDING, "not all members have confirmed " + needed + " yet");
         local.timer()
@@ -68,15 +70,23 @@ public final class VersionRaise implements RequireVersionTask.Leader {
         var unused = outcome.thenAccept(failure -> failure.ifPresentOrElse(reply::failed, () -> reply.done(Done.DONE)));
     }
 
+    /** Joins the raise in progress, or begins one. Completes with its failure, if it has one. */
     private CompletableFuture<Optional<Failure>> shared(Version needed, TaskContext local) {
         CompletableFuture<Optional<Failure>> outcome = new CompletableFuture<>();
-        CompletableFuture<Optional<Failure>> other = running.putIfAbsent(needed, outcome);
-        if (other != null) {
-            return other;
+        List<CompletableFuture<Optional<Failure>>> waiting;
+        synchronized (running) {
+            waiting = running.computeIfAbsent(needed, version -> new ArrayList<>());
+            waiting.add(outcome);
+            if (waiting.size() > 1) {
+                return outcome;
+            }
         }
         Consumer<Optional<Failure>> end = failure -> {
-            running.remove(needed);
-            outcome.complete(failure);
+            synchronized (running) {
+                running.remove(needed);
+            }
+            // One future for all would release the newest command first.
+            waiting.forEach(request -> request.complete(failure));
         };
         new Round(
                         needed,
