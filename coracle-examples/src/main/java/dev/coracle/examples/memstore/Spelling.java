@@ -18,8 +18,18 @@ final class Spelling {
                 : "must be one of " + String.join(", ", keys);
     }
 
+    /** Whether one character is wrong, missing or extra, or two have changed places. */
+    static boolean isOneTypo(String typed, String known) {
+        int distance = distance(typed, known);
+        return distance == 1
+                || (distance == 2
+                        && Arrays.equals(
+                                typed.chars().sorted().toArray(),
+                                known.chars().sorted().toArray()));
+    }
+
     /** How many characters must be put in, taken out or replaced to make one text of the other. */
-    static int distance(String from, String to) {
+    private static int distance(String from, String to) {
         int[] row = new int[to.length() + 1];
         Arrays.setAll(row, i -> i);
         for (int i = 1; i <= from.length(); i++) {

@@ -49,10 +49,13 @@ final class UnusedVariables {
         return warnings;
     }
 
-    /** Matches typing errors, and words that are spelled out, such as {@code DATA_DIRECTORY}. */
+    /**
+     * Matches one typing error, and words that are spelled out, such as {@code DATA_DIRECTORY}. A wider match would refuse the
+     * variables of scripts: {@code REPLICAS} differs from {@code REPLACES} in two letters.
+     */
     private static boolean resembles(String name, String known) {
-        return name.matches(known + "([A-Z]+|_FILE|_PATH)")
-                || Spelling.distance(name, known) <= (known.length() - PREFIX.length()) / 4;
+        return name.matches(known + "(ESS|ESSES|ECTORY|IFICATE|URATION|_?FILE|_?PATH)")
+                || Spelling.isOneTypo(name, known);
     }
 
     private static boolean isDecided(OptionSpec option, ParseResult parsed) {

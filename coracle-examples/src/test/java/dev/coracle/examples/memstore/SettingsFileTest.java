@@ -141,10 +141,20 @@ class SettingsFileTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"PEER_ADR", "PEER_ADDRESS", "DATADIR", "DATA_DIRECTORY", "CA_CERT", "CONFIG_FILE"})
+    @ValueSource(
+            strings = {"PEER_ADR", "DATA_DRI", "PEER_ADDRESS", "DATADIR", "DATA_DIRECTORY", "CA_CERT", "CONFIG_FILE"})
     void aMisspelledVariableIsRefused(String name) {
         assertThatThrownBy(() -> UnusedVariables.check(Map.of("CORACLE_" + name, "a"), command.parseArgs(ADDRESS)))
                 .hasMessageStartingWith("CORACLE_" + name + ": unknown variable, did you mean");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"REPLICAS", "CLUSTER_SIZE", "CLUSTER_MODE", "CLUSTER_NAMESPACE", "CONFIGMAP", "KEYSPACE", "HOME"
+            })
+    void aScriptsOwnVariableIsNoMisspelling(String name) {
+        assertThat(UnusedVariables.check(Map.of("CORACLE_" + name, "3"), command.parseArgs(ADDRESS)))
+                .hasSize(1);
     }
 
     @Test
