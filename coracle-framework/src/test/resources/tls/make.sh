@@ -75,4 +75,7 @@ copy -destkeystore keytool.jks -deststoretype JKS
 cp keytool.jks two-keys.jks
 copy -destkeystore two-keys.jks -srcalias member -destalias second
 keytool -importcert -noprompt -file authority.pem -keystore trust.p12 -storepass secret
+openssl pkcs12 -export -nokeys -in authority.pem -passout pass:secret -out no-keys.p12
+openssl crl2pkcs7 -nocrl -certfile authority.pem -certfile other.pem -out bundle.p7b
+openssl pkcs7 -in bundle.p7b -outform DER -out bundle.der
 rm intermediate.pem signing-host.pem

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  */
 public final class TlsFiles {
-    private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     /** Has the one worker of the process that looks for changes, once there are files. */
     private static final class Watcher {
@@ -48,7 +48,7 @@ public final class TlsFiles {
             Credentials used = reference.get();
             if (used != null) {
                 watch(files, reference);
-                files.reload(used);
+                files.poll(used);
             }
         };
         Watcher.WORKER.schedule(reload, PERIOD_NANOS);
@@ -72,7 +72,7 @@ public final class TlsFiles {
         return new Builder(Objects.requireNonNull(authorities, "authorities"));
     }
 
-    /** Reads the files again if they have changed. Happens by itself, every now and then. */
+    /** Reads the files again if they have changed. For tests. */
     void refresh() {
         files.reload(credentials);
     }

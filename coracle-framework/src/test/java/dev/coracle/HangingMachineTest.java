@@ -90,7 +90,7 @@ class HangingMachineTest {
 
                 assertThat(logged.get()).containsPattern("applying entry \\d+");
                 assertThat(raft.status().isReady()).isFalse();
-                assertThat(raft.status().warnings()).anyMatch(text -> text.contains("state machine hangs"));
+                assertThat(raft.status().warnings()).anyMatch(text -> text.contains("state machine hangs: "));
                 assertThatThrownBy(raft.propose(2L, Duration.ofMillis(50))::get)
                         .hasCauseInstanceOf(RaftException.class);
             }

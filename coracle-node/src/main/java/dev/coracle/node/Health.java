@@ -18,6 +18,7 @@ final class Health {
     /** For how many election timeouts after a stall the node still declines leadership. */
     private static final int RECOVERY_TIMEOUTS = 2;
 
+    // NB: the status page recognizes this text and " hangs: " in the reports of members, also of other versions.
     private static final String DISK_FULL = "its disk is nearly full";
     private static final Logger LOGGER = LoggerFactory.getLogger(RaftNode.class);
 

@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 public final class CredentialFiles {
 
     private static final int MAX_FILE_BYTES = 16 << 20;
+    private static final int MAX_POSTPONED_POLLS = 2;
 
     private interface Step {
         void run() throws IOException;
@@ -39,6 +40,11 @@ public final class CredentialFiles {
 
     /** The state of the files when they were last read without an error. */
     private List<String> stamps = List.of();
+
+    /** The state of the files at the previous poll. */
+    private List<String> polled = List.of();
+
+    private int postponed;
 
     /**
      * @param certificate null for a client that presents none
@@ -60,9 +66,23 @@ public final class CredentialFiles {
 
     public synchronized Credentials load(Clock clock) throws IOException {
         stamps = stamps();
+        polled = stamps;
         // Read only once, because it may be a pipe.
         String secret = password();
-        return new Credentials(keys(secret), trust(secret), clock);
+        return new Credentials(keys(secret, false), trust(secret, false), clock);
+    }
+
+    /**
+     * Reloads once the files have stopped changing, or have kept changing for a few polls. A file that is still being written may
+     * lack an authority, and reading it would close the connections that rely on that one.
+     */
+    public synchronized void poll(Credentials credentials) {
+        List<String> before = polled;
+        polled = stamps();
+        if (polled.equals(before) || ++postponed > MAX_POSTPONED_POLLS) {
+            postponed = 0;
+            reload(credentials);
+        }
     }
 
     /** Updates the credentials if a file has changed. A broken key does not delay the withdrawal of an authority. */
@@ -72,8 +92,8 @@ public final class CredentialFiles {
             return;
         }
         Set<String> errors = new LinkedHashSet<>();
-        for (Step step :
-                List.<Step>of(() -> credentials.offer(trust(password())), () -> credentials.offer(keys(password())))) {
+        for (Step step : List.<Step>of(
+                () -> credentials.offer(trust(password(), true)), () -> credentials.offer(keys(password(), true)))) {
             try {
                 step.run();
             } catch (IOException | IllegalArgumentException e) {
@@ -110,16 +130,16 @@ public final class CredentialFiles {
         return text.replace("\ufeff", "").lines().findFirst().orElse("");
     }
 
-    private X509ExtendedKeyManager keys(String secret) throws IOException {
+    private X509ExtendedKeyManager keys(String secret, boolean reloading) throws IOException {
         if (certificate == null) {
             return KeyPairs.none();
         }
-        KeyFile file = new KeyFile(certificate, read(certificate), secret);
-        return KeyPairs.manager(key == null ? file : new KeyFile(key, read(key), secret), file.certificates());
+        KeyFile file = parse(certificate, secret, reloading);
+        return KeyPairs.manager(key == null ? file : parse(key, secret, reloading), file.certificates());
     }
 
-    private X509ExtendedTrustManager trust(String secret) throws IOException {
-        KeyFile file = new KeyFile(authorities, read(authorities), secret);
+    private X509ExtendedTrustManager trust(String secret, boolean reloading) throws IOException {
+        KeyFile file = parse(authorities, secret, reloading);
         try {
             KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
             store.load(null, null);
@@ -132,6 +152,15 @@ public final class CredentialFiles {
         } catch (GeneralSecurityException e) {
             throw file.invalid("holds authorities that cannot be used: " + e.getMessage());
         }
+    }
+
+    /** At a start, the complete blocks of a truncated file are used, because there is nothing better to keep. */
+    private static KeyFile parse(Path path, String secret, boolean reloading) throws IOException {
+        KeyFile file = new KeyFile(path, read(path), secret);
+        if (reloading && file.isTruncated()) {
+            throw file.invalid("is truncated: its last BEGIN line has no END line");
+        }
+        return file;
     }
 
     private static byte[] read(Path path) throws IOException {

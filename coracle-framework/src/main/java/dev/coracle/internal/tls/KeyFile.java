@@ -8,6 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
+import java.security.KeyStoreException;
 import java.security.NoSuchAlgorithmException;
 import java.security.PrivateKey;
 import java.security.UnrecoverableKeyException;
@@ -16,6 +17,7 @@ import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.Collections;
 import java.util.HexFormat;
@@ -25,7 +27,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The certificates and the private key in one file: PEM (RFC 7468), DER, PKCS #12 or JKS. Unusable contents cause an
+ * The certificates and the private key in one file: PEM (RFC 7468), DER, PKCS #7, PKCS #12 or JKS. Unusable contents cause an
  * {@link IllegalArgumentException} that names the file.
  */
 final class KeyFile {
@@ -33,6 +35,10 @@ final class KeyFile {
             Pattern.compile("-----BEGIN ([A-Za-z0-9 ]+)-----(.*?)-----END \\1-----", Pattern.DOTALL);
     private static final Pattern DEK_INFO = Pattern.compile("DEK-Info: *([\\w-]+),(\\p{XDigit}+)");
     private static final int JKS_MAGIC = 0xfeedfeed;
+
+    /** The object identifier with which a PKCS #7 bundle begins. */
+    private static final byte[] SIGNED_DATA = HexFormat.of().parseHex("2a864886f70d010702");
+
     private static final String CERTIFICATE = "CERTIFICATE";
     private static final String KEY = "PRIVATE KEY";
     private static final String ENCRYPTED_KEY = "ENCRYPTED PRIVATE KEY";
@@ -44,6 +50,7 @@ final class KeyFile {
 
     private final Path path;
     private final String password;
+    private final boolean truncated;
 
     /** The binary formats are converted to PEM blocks too. */
     private final List<Block> blocks = new ArrayList<>();
@@ -56,20 +63,34 @@ final class KeyFile {
         this.path = path;
         this.password = password;
         // PEM is ASCII, so dropping zeros decodes UTF-16 and UTF-32 in both byte orders.
-        Matcher matcher = BLOCK.matcher(new String(bytes, StandardCharsets.ISO_8859_1).replace("\0", ""));
-        while (matcher.find()) {
-            blocks.add(new Block(matcher.group(1), matcher.group(2)));
-        }
-        if (blocks.isEmpty() && bytes.length > Integer.BYTES) {
-            try {
-                addBinary(bytes);
-            } catch (IOException | GeneralSecurityException | RuntimeException e) {
-                boolean locked =
-                        e instanceof UnrecoverableKeyException || e.getCause() instanceof UnrecoverableKeyException;
-                throw invalid("holds no certificates or keys that can be read: "
-                        + (locked ? passwordAdvice() : "it is damaged (" + e + ")"));
+        String text = new String(bytes, StandardCharsets.ISO_8859_1).replace("\0", "");
+        int end = 0;
+        try {
+            for (Matcher matcher = BLOCK.matcher(text); matcher.find(); end = matcher.end()) {
+                if (matcher.group(1).equals("PKCS7")) {
+                    addCertificates(Base64.getMimeDecoder().decode(matcher.group(2)));
+                } else {
+                    blocks.add(new Block(matcher.group(1), matcher.group(2)));
+                }
             }
+            if (blocks.isEmpty() && bytes.length > Integer.BYTES) {
+                addBinary(bytes);
+            }
+        } catch (IOException | GeneralSecurityException | RuntimeException e) {
+            throw invalid("holds no certificates or keys that can be read: " + explain(e));
         }
+        truncated = text.indexOf("-----BEGIN", end) >= 0;
+    }
+
+    private String explain(Exception failure) {
+        if (failure instanceof UnrecoverableKeyException || failure.getCause() instanceof UnrecoverableKeyException) {
+            return StandardCharsets.US_ASCII.newEncoder().canEncode(password)
+                    ? passwordAdvice()
+                    : "the password is wrong, or this JDK needs one in ASCII for key stores";
+        }
+        return failure instanceof KeyStoreException
+                ? String.valueOf(failure.getMessage())
+                : "it is damaged (" + failure + ")";
     }
 
     private void addBinary(byte[] bytes) throws IOException, GeneralSecurityException {
@@ -78,13 +99,22 @@ final class KeyFile {
         } else if (bytes[0] == Der.SEQUENCE) {
             // PKCS #12 begins with version 3, and plain keys with version 0 or 1. The others have no version here.
             List<byte[]> fields = Der.fields(bytes, 2);
-            if (fields.get(0).length != 1) {
+            if (Arrays.equals(fields.get(0), SIGNED_DATA)) {
+                addCertificates(bytes);
+            } else if (fields.get(0).length != 1) {
                 add(fields.size() == 2 ? ENCRYPTED_KEY : CERTIFICATE, bytes);
             } else if (fields.get(0)[0] == 3) {
                 addStore("PKCS12", bytes);
             } else {
                 add(KEY, bytes);
             }
+        }
+    }
+
+    private void addCertificates(byte[] bundle) throws CertificateException {
+        for (Certificate one :
+                CertificateFactory.getInstance("X.509").generateCertificates(new ByteArrayInputStream(bundle))) {
+            add(CERTIFICATE, one.getEncoded());
         }
     }
 
@@ -102,6 +132,11 @@ final class KeyFile {
                 }
             }
         }
+        if (blocks.isEmpty()) {
+            throw new KeyStoreException(
+                    "Java ignores a key store's unencrypted keys, and authorities that are not marked"
+                            + " as trusted. Convert it to PEM with openssl pkcs12");
+        }
         ambiguous = blocks(KEY).size() > 1;
     }
 
@@ -113,6 +148,11 @@ final class KeyFile {
         return blocks.stream()
                 .filter(block -> block.label.endsWith(labelSuffix))
                 .toList();
+    }
+
+    /** Whether the file ends inside a PEM block. */
+    boolean isTruncated() {
+        return truncated;
     }
 
     /** A key store's trusted entries if it has any, and otherwise all certificates. */

@@ -28,12 +28,22 @@ class KeyFileTest {
         "openssl.p12, '', needs a password",
         "keytool.jks, wrong, password is wrong",
         "scrypt.key, secret, Convert it with openssl",
+        "no-keys.p12, secret, Convert it to PEM",
+        "openssl.p12, gr\u00fcn, needs one in ASCII",
         "two-keys.jks, secret, holds several keys"
     })
     void anUnreadableKeyIsExplained(String name, String password, String reason) {
         assertThatThrownBy(() -> read(name, password).key())
                 .hasMessageStartingWith(name)
                 .hasMessageContaining(reason);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"bundle.p7b", "bundle.der"})
+    void authoritiesMayBeAPkcs7Bundle(String name) throws IOException {
+        assertThat(read(name, "").authorities())
+                .hasSize(2)
+                .containsAll(read("other.pem", "").certificates());
     }
 
     @Test

@@ -11,6 +11,7 @@ import io.grpc.ChannelCredentials;
 import io.grpc.ServerCredentials;
 import io.grpc.TlsChannelCredentials;
 import io.grpc.TlsServerCredentials;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -84,6 +85,27 @@ class MemberCertificateTest {
                 .singleElement()
                 .asString()
                 .contains("expired at");
+    }
+
+    @Test
+    void aHalfWrittenFileWithdrawsNoAuthority() throws Exception {
+        Path authorities = write(directory.resolve("ca"), "other", "authority");
+        CredentialFiles files = new CredentialFiles(null, null, authorities, null, "");
+        Credentials credentials = files.load(clock);
+
+        write(authorities, "other");
+        files.poll(credentials);
+        String whole = Files.readString(write(authorities, "other", "authority"));
+        files.poll(credentials);
+        Files.writeString(authorities, whole.substring(0, whole.length() - 100));
+        files.poll(credentials);
+        assertThat(credentials.warnings()).singleElement().asString().contains("is truncated");
+        assertThat(credentials.withdrawals()).isZero();
+
+        write(authorities, "other");
+        files.poll(credentials);
+        files.poll(credentials);
+        assertThat(credentials.withdrawals()).isOne();
     }
 
     @Test
