@@ -57,12 +57,10 @@ public record MemberList(long leader, List<Member> members, ClusterIdentity clus
                     Long.toUnsignedString(id) + " is not a valid member id");
             members.add(new Member(id, in.text("address"), ROLES[role]));
         }
-        byte[] rest = in.rest();
-        ByteReader tail = new ByteReader(rest);
-        ClusterIdentity cluster = rest.length == 0
-                ? ClusterIdentity.UNKNOWN
-                : new ClusterIdentity(tail.int64("clusterId"), tail.text("clusterName"));
-        boolean wrapsResults = rest.length > 0 && tail.bool("wrapsResults");
+        ClusterIdentity cluster = in.hasMore()
+                ? new ClusterIdentity(in.int64("clusterId"), in.text("clusterName"))
+                : ClusterIdentity.UNKNOWN;
+        boolean wrapsResults = in.hasMore() && in.bool("wrapsResults");
         return new MemberList(leader, List.copyOf(members), cluster, wrapsResults);
     }
 }
