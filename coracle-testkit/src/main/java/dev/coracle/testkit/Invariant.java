@@ -58,6 +58,6 @@ public enum Invariant {
     SKIPPED_ONCE,
     /** A verification covers what was acknowledged before, and reports no difference between equal states. */
     EQUAL_STATES_VERIFY,
-    /** No member meets a command that needs a newer version of the application. */
+    /** No member meets an entry that needs a newer version of the application. */
     VERSIONS_SUFFICE
 }

@@ -166,6 +166,10 @@ final class Nemesis {
 
     /** A cluster under faults can seldom spare a disk, so the faults that cost one are preferred when it can. */
     private Fault nextFault() {
+        // An upgrade completes only while all members answer, which is most likely at the beginning.
+        if (disturbances == 1 && faults.contains(Fault.MIXED_VERSIONS) && chance.nextBoolean()) {
+            return Fault.MIXED_VERSIONS;
+        }
         List<Fault> rare = faults.stream().filter(COST_A_DISK::contains).toList();
         List<Fault> choice = !rare.isEmpty() && operator.maySpareADisk() && chance.nextInt(3) == 0 ? rare : faults;
         return choice.get(chance.nextInt(choice.size()));

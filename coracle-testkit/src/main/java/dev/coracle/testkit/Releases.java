@@ -11,6 +11,7 @@ final class Releases {
     private final Invariants.Failures failures;
     private final Map<Host, Integer> running = new HashMap<>();
     private final Map<Integer, Integer> needs = new HashMap<>();
+    private Runnable atFirstUse = () -> {};
     private int newest;
 
     /** The highest version that an applied command needed. Such commands must work whenever a majority does. */
@@ -23,8 +24,9 @@ final class Releases {
         this.failures = failures;
     }
 
-    /** Publishes the next version, unless the newest one is still unused. */
-    void publish() {
+    /** Publishes the next version, unless the newest one is still unused. {@code firstUse} runs within apply. */
+    void publish(Runnable firstUse) {
+        atFirstUse = firstUse;
         newest = used + 1;
     }
 
@@ -65,7 +67,10 @@ final class Releases {
     /** Checks {@link Invariant#VERSIONS_SUFFICE}. */
     void onApplied(Host host, Numbered<?> command) {
         int needed = neededBy(command);
-        used = Math.max(used, needed);
+        if (needed > used) {
+            used = needed;
+            atFirstUse.run();
+        }
         if (running.getOrDefault(host, 0) < needed) {
             failures.fail(
                     Invariant.VERSIONS_SUFFICE,

@@ -297,6 +297,9 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
                 var unused = started.stopped().thenAccept(reason -> stopped(seat, process, reason));
             } catch (StartException | StorageException e) {
                 seat.startFailure = e;
+                if (String.valueOf(e.getMessage()).contains(", and this member has application version")) {
+                    fail(Invariant.VERSIONS_SUFFICE, "host " + number + " was refused too late: " + e.getMessage());
+                }
                 skips.onStop(seat.host, String.valueOf(e.getMessage()), e.getCause());
                 if (!seat.damaged && saysDamaged(e)) {
                     fail(Invariant.SOUND_DISK_ACCEPTED, "host " + number + " refuses its disk: " + e.getMessage());

@@ -6,7 +6,7 @@ import java.util.function.BooleanSupplier;
 
 /** Rolls out new versions of the {@link Application} and rolls single members back, while clients use the new commands. */
 final class VersionFaults {
-    private static final long ROLLOUT_NANOS = 2 * Nemesis.TIMEOUT_NANOS;
+    private static final long ROLLOUT_NANOS = Nemesis.TIMEOUT_NANOS;
     private static final int WRITES = 12;
 
     private final SimulatedCluster<?, ?> cluster;
@@ -34,9 +34,16 @@ final class VersionFaults {
         this.calm = calm;
     }
 
-    /** Upgrades each host at a random time. Before or after the first new command, the previous version comes back. */
+    /** Upgrades each host at a random time. The previous version comes back after the first new command, and often before. */
     void strike(int victim, SplittableRandom chance) {
-        releases.publish();
+        Runnable comeBack = () -> {
+            if (chance.nextBoolean() && members.join(1)) {
+                rollBack(cluster.hosts() - 1, chance);
+            } else {
+                rollBack(victim, chance);
+            }
+        };
+        releases.publish(() -> within(SimulatedCluster.TICK.toNanos(), chance, comeBack));
         for (int i = 0; i < cluster.hosts(); i++) {
             int host = i;
             within(ROLLOUT_NANOS, chance, () -> {
@@ -47,14 +54,13 @@ final class VersionFaults {
         }
         for (int i = 0; i < WRITES; i++) {
             within(
-                    4 * ROLLOUT_NANOS,
+                    6 * ROLLOUT_NANOS,
                     chance,
                     () -> releases.withNewCommands(() -> writer.write(chance.nextInt(cluster.hosts()), index -> {})));
         }
-        within(
-                5 * ROLLOUT_NANOS,
-                chance,
-                () -> rollBack(chance.nextBoolean() && members.join(1) ? cluster.hosts() - 1 : victim, chance));
+        if (chance.nextBoolean()) {
+            within(2 * ROLLOUT_NANOS, chance, comeBack);
+        }
     }
 
     /** Starts the previous version once. The host's next start has the newest one again. */

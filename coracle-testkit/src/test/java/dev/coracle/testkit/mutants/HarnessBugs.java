@@ -285,11 +285,11 @@ final class HarnessBugs {
                     "        held = false;\n        endedTerm = leaderTerm;\n",
                     ""),
             new Mutant(
-                    "a version is required before the way back is closed",
+                    "an older version starts after the way back is closed",
                     VERSIONS,
-                    "internal/version/VersionRaise.java",
-                    "askAll(members, needed, () -> finish(members))",
-                    "finish(members)"),
+                    "internal/version/VersionFloor.java",
+                    "if (!settings.version().covers(floor)) {",
+                    "if (floor.level() < 0) {"),
             new Mutant(
                     "a joiner's version is not checked",
                     VERSIONS,
