@@ -10,6 +10,7 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -54,7 +55,7 @@ final class Agreement<C, R extends @Nullable Object> {
     private final Map<Long, Taken> snapshots = new HashMap<>();
     private @Nullable Violation violation;
     private long restored;
-    private boolean restoresMustSucceed;
+    private boolean diagnosing;
 
     Agreement(Supplier<? extends StateMachine<C, R>> machines, Codec<C> commands, Codec<R> results) {
         this.machines = machines;
@@ -67,9 +68,12 @@ final class Agreement<C, R extends @Nullable Object> {
         return new Watched(member, machines.get());
     }
 
-    /** Makes an exception from {@code restore} a violation. A scenario of one's own may intend it. */
-    void requireRestoresToSucceed() {
-        restoresMustSucceed = true;
+    /**
+     * Writes each snapshot also when it is pinned, and makes an exception from {@code restore} a violation. Not for a
+     * user's own scenario, which may count these calls or make them fail.
+     */
+    void diagnoseSnapshots() {
+        diagnosing = true;
     }
 
     /** What two members differ in; null if they have agreed so far. */
@@ -154,8 +158,12 @@ final class Agreement<C, R extends @Nullable Object> {
     }
 
     private void fail(Invariant invariant, String text) {
+        fail(invariant, text, null);
+    }
+
+    private void fail(Invariant invariant, String text, @Nullable Throwable cause) {
         if (violation == null) {
-            violation = new Violation(invariant, text, null);
+            violation = new Violation(invariant, text, cause);
         }
     }
 
@@ -164,6 +172,7 @@ final class Agreement<C, R extends @Nullable Object> {
         private final StateMachine<C, R> machine;
         private Source source;
         private long count;
+        private @Nullable Pin openPin;
 
         private Watched(String member, StateMachine<C, R> machine) {
             this.source = new Source(member, -1);
@@ -211,32 +220,9 @@ final class Agreement<C, R extends @Nullable Object> {
 
         @Override
         public PinnedState snapshot() {
-            long pinnedCount = count;
-            Source pinnedSource = source;
-            long pinnedState = currentState();
-            PinnedState pinned = machine.snapshot();
-            return new PinnedState() {
-                @Override
-                public void writeTo(java.io.OutputStream out) throws IOException {
-                    byte[] state = bytes(pinned);
-                    long written = fingerprint(state);
-                    if (written != pinnedState && count != pinnedCount) {
-                        fail(
-                                Invariant.SNAPSHOTS_ALIKE,
-                                "the snapshot after command " + pinnedCount + " on " + source.member
-                                        + " is not pinned: it had changed when it was written after command " + count
-                                        + ". snapshot() must copy whatever later commands modify");
-                    }
-                    onSnapshot(pinnedCount, written, pinnedSource);
-                    new DataOutputStream(out).writeLong(pinnedCount);
-                    out.write(state);
-                }
-
-                @Override
-                public void close() {
-                    pinned.close();
-                }
-            };
+            Pin pin = new Pin();
+            openPin = pin;
+            return pin;
         }
 
         @Override
@@ -263,11 +249,12 @@ final class Agreement<C, R extends @Nullable Object> {
             try {
                 machine.restore(new ByteArrayInputStream(state));
             } catch (IOException | RuntimeException e) {
-                if (restoresMustSucceed) {
+                if (diagnosing) {
                     fail(
                             Invariant.SNAPSHOTS_ALIKE,
                             source.member + " cannot restore the snapshot after command " + count + " (" + e + "): "
-                                    + WRITE_ALL);
+                                    + WRITE_ALL,
+                            e);
                 }
                 throw e;
             }
@@ -279,8 +266,14 @@ final class Agreement<C, R extends @Nullable Object> {
         }
 
         private long currentState() {
-            try (PinnedState pinned = machine.snapshot()) {
-                return fingerprint(bytes(pinned));
+            try {
+                if (diagnosing && openPin != null) {
+                    // A machine needs several pins only for verifications, which its application may never run.
+                    openPin.writeEarly();
+                }
+                try (PinnedState pinned = machine.snapshot()) {
+                    return fingerprint(bytes(pinned));
+                }
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
@@ -290,6 +283,44 @@ final class Agreement<C, R extends @Nullable Object> {
             ByteArrayOutputStream state = new ByteArrayOutputStream();
             pinned.writeTo(state);
             return state.toByteArray();
+        }
+
+        private final class Pin implements PinnedState {
+            private final long pinnedCount = count;
+            private final Source pinnedSource = source;
+            private final long pinnedState = diagnosing ? currentState() : 0;
+            private PinnedState pinned = machine.snapshot();
+
+            /** Replaces the machine's pin by its bytes. */
+            void writeEarly() throws IOException {
+                byte[] state = bytes(pinned);
+                close();
+                pinned = out -> out.write(state);
+            }
+
+            @Override
+            public void writeTo(OutputStream out) throws IOException {
+                byte[] state = bytes(pinned);
+                long written = fingerprint(state);
+                if (diagnosing && written != pinnedState && count != pinnedCount) {
+                    fail(
+                            Invariant.SNAPSHOTS_ALIKE,
+                            "the snapshot after command " + pinnedCount + " on " + source.member
+                                    + " is not pinned: it had changed when it was written after command " + count
+                                    + ". snapshot() must copy whatever later commands modify");
+                }
+                onSnapshot(pinnedCount, written, pinnedSource);
+                new DataOutputStream(out).writeLong(pinnedCount);
+                out.write(state);
+            }
+
+            @Override
+            public void close() {
+                if (equals(openPin)) {
+                    openPin = null;
+                }
+                pinned.close();
+            }
         }
     }
 }

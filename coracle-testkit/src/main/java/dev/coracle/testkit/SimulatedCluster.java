@@ -166,8 +166,12 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
     }
 
     private void fail(Invariant invariant, String text) {
+        fail(invariant, text, null);
+    }
+
+    private void fail(Invariant invariant, String text, @Nullable Throwable cause) {
         if (violation == null) {
-            violation = new Violation(invariant, "at " + time() + ": " + text, null);
+            violation = new Violation(invariant, "at " + time() + ": " + text, cause);
         }
     }
 
@@ -319,7 +323,7 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
                 || (seat.damaged && cause instanceof Check.LostEntriesException);
         boolean skippable = skips.onStop(seat.host, reason.text(), cause);
         if (reason.kind() == StopReason.Kind.FAILED && !skippable && !environment) {
-            fail(Invariant.OWN_INVARIANTS, seat.host.address() + " stops: " + cause);
+            fail(Invariant.OWN_INVARIANTS, seat.host.address() + " stops: " + cause, cause);
         }
         note(seat.host.address() + ": stops: " + reason.kind() + ", " + reason.text());
         // The process ends once its other threads have delivered the last answers.

@@ -241,7 +241,7 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
                             .segmentBytes(segmentBytes)
                             .maxEntryBytes(MOST_COMMAND_BYTES)
                             .maxPendingBytes(pendingBytes));
-            cluster.agreement().requireRestoresToSucceed();
+            cluster.agreement().diagnoseSnapshots();
             cluster.setBuilders(application::builder);
             if (diary != null) {
                 cluster.setDiary(diary);

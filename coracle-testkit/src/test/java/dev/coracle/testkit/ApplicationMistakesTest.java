@@ -14,6 +14,7 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -25,15 +26,19 @@ import org.slf4j.LoggerFactory;
 /** What the simulation reports about an application's state machine. */
 class ApplicationMistakesTest {
     /** Toggles names in a set, with one mistake. Adding a name has a null result. */
-    private record Names(String mistake, Set<String> names) implements StateMachine<String, String> {
+    private record Names(String mistake, Set<String> names, Set<String> buffer)
+            implements StateMachine<String, String> {
         Names(String mistake) {
-            this(mistake, new TreeSet<>());
+            this(mistake, new TreeSet<>(), new TreeSet<>());
         }
 
         @Override
         public String apply(String name) {
             if (mistake.equals("random")) {
                 return "id-" + UUID.randomUUID();
+            }
+            if (mistake.equals("throws")) {
+                throw new IllegalStateException("no " + name);
             }
             if (names.remove(name)) {
                 return "removed";
@@ -44,6 +49,16 @@ class ApplicationMistakesTest {
 
         @Override
         public PinnedState snapshot() {
+            if (mistake.equals("unwritable")) {
+                return out -> {
+                    throw new IOException("intended");
+                };
+            }
+            if (mistake.equals("onepin")) {
+                buffer.clear();
+                buffer.addAll(names);
+                return out -> out.write(String.join("\n", buffer).getBytes(UTF_8));
+            }
             Set<String> pinned = mistake.equals("nopin") ? names : new TreeSet<>(names);
             return out -> out.write((mistake.equals("noflush") ? "" : String.join("\n", pinned)).getBytes(UTF_8));
         }
@@ -85,6 +100,7 @@ class ApplicationMistakesTest {
     /** One member restores another's late snapshot over an older state, and both continue. */
     private static Violation violationOf(String mistake) throws IOException {
         Agreement<String, String> agreement = new Agreement<>(() -> new Names(mistake), Codec.utf8(), Codec.utf8());
+        agreement.diagnoseSnapshots();
         var leader = agreement.watch("member 0");
         var follower = agreement.watch("member 1");
         List.of("ada", "ada", "ben").forEach(leader::apply);
@@ -92,6 +108,7 @@ class ApplicationMistakesTest {
         ByteArrayOutputStream snapshot = new ByteArrayOutputStream();
         try (StateMachine.PinnedState pinned = leader.snapshot()) {
             leader.apply("ben");
+            leader.snapshot().close();
             pinned.writeTo(snapshot);
         }
         follower.restore(new ByteArrayInputStream(snapshot.toByteArray()));
@@ -114,6 +131,25 @@ class ApplicationMistakesTest {
     }
 
     @Test
+    void aMachineNeedsOnlyOnePinAtATime() throws IOException {
+        assertThat(violationOf("onepin")).isNull();
+    }
+
+    @Test
+    void inAScenarioAFailingWriteCostsOnlyThatSnapshot() {
+        try (var cluster = new SimulatedCluster<String, String>(
+                1, () -> new Names("unwritable"), Codec.utf8(), Codec.utf8(), builder -> builder)) {
+            cluster.addHost();
+            cluster.startFirst(0, 1);
+            cluster.run(Duration.ofSeconds(3));
+            var member = cluster.member(0);
+            member.propose("ada").join();
+            assertThatThrownBy(() -> member.snapshot().join()).hasMessageContaining("intended");
+            assertThat(member.propose("ada").join()).isEqualTo("removed");
+        }
+    }
+
+    @Test
     void aDifferenceShowsTheCommandAndBothResults() {
         assertThatThrownBy(() -> Simulation.of(() -> new Toggles("random"))
                         .faults(Set.of())
@@ -125,7 +161,16 @@ class ApplicationMistakesTest {
     void aFailingRestoreIsNotBlamedOnTheCluster() {
         assertThatThrownBy(
                         () -> Simulation.of(() -> new Toggles("short")).hosts(3).run(1))
-                .hasMessageContainingAll("cannot restore the snapshot", "too short", "flush");
+                .hasMessageContainingAll("cannot restore the snapshot", "too short", "flush")
+                .hasRootCauseMessage("too short");
+    }
+
+    @Test
+    void aThrowingApplyKeepsItsStackTrace() {
+        assertThatThrownBy(() -> Simulation.of(() -> new Toggles("throws"))
+                        .faults(Set.of())
+                        .run(1))
+                .hasRootCauseMessage("no ada");
     }
 
     @Test
