@@ -10,7 +10,10 @@ import picocli.CommandLine.Option;
 /** The command {@code cluster verify}. */
 @Command(
         name = "verify",
-        description = "Compares the members' states at one index, and names those that differ. Stops nobody.",
+        description = {
+            "Compares the members' states at one index, and names those that differ. Stops nobody.",
+            "The state machine must allow three pinned snapshots at once."
+        },
         exitCodeListHeading = "%nExit status:%n",
         exitCodeList = {"0:all members agree", "1:a member differs or cannot be compared", "2:wrong arguments"})
 final class VerifyCommand extends ClusterOperations.Operation {
