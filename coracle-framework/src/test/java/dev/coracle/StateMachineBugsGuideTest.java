@@ -113,7 +113,7 @@ class StateMachineBugsGuideTest {
         } catch (StartException early) {
             stop = early.getMessage();
         }
-        assertThat(stop).contains("has applied different entries");
+        assertThat(stop).contains("has applied different entries", "only some members skip an entry");
 
         start(members.get(2), true, entry);
         assertAllHave("before", "after");

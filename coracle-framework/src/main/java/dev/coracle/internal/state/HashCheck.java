@@ -206,7 +206,8 @@ public final class HashCheck implements HeartbeatNotes {
 
     private static String advice() {
         return "Its log or memory was damaged, it runs a different version, or the others were restored from older"
-                + " copies: then its directory may be the only one that has the acknowledged writes. KEEP IT. If the"
+                + " copies: then its directory may be the only one that has the acknowledged writes. KEEP IT."
+                + " If only some members skip an entry, correct that setting. Otherwise, if the"
                 + " others are right, check disk and memory, set the directory aside, remove the member, and let it"
                 + " join again with an empty one";
     }

@@ -26,7 +26,8 @@ public final class SkippedEntries {
             throw new StartException(
                     StartException.Kind.CONTRADICTION,
                     setting + ": \"" + entry + "\" must name this member's cluster, " + Long.toHexString(clusterId)
-                            + ". Remove it; or, if this cluster was restored or recovered from that one, change it to \""
+                            + ". Remove it; or, if this cluster was restored or recovered from data of that one"
+                            + " that includes the entry, change it to \""
                             + new EntryName(clusterId, entry.index()) + "\"");
         }
         pending.add(entry.index());
