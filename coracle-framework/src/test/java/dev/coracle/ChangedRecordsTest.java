@@ -76,6 +76,43 @@ class ChangedRecordsTest {
     }
 
     @Test
+    void aRollbackThatCannotReadTheLogKeepsTheShape() throws Exception {
+        try (var raft = member(Noted.class).start()) {
+            raft.propose(new Noted("nail", 5, "")).join();
+        }
+        try (var raft = member(Order.class).start()) {
+            assertThat(raft.stopped().join().text()).contains("cannot be decoded");
+        } catch (StartException early) {
+            assertThat(early).hasMessageContaining("cannot be decoded");
+        }
+        assertThat(refusal(member(Urgent.class))).contains("Urgent.urgent changed from String to boolean");
+        member(Noted.class).start().close();
+    }
+
+    @Test
+    void aRollbackThatCannotReadTheSnapshotKeepsTheShape() throws Exception {
+        try (var raft = holding(Noted.class, new Noted("nail", 5, "")).start()) {
+            raft.propose("x").join();
+            raft.snapshot().join();
+        }
+        assertThat(refusal(holding(Order.class, new Order("", 0)))).contains("the bytes have 3 components");
+        assertThat(refusal(holding(Urgent.class, new Urgent("", 0, false)))).contains("Urgent.urgent changed");
+    }
+
+    private <V> RaftBuilder<String, String, ValueStateMachine<String, String, V>> holding(Class<V> type, V state) {
+        return member(
+                new ValueStateMachine<>(state, Codec.records(type), (same, text) -> new Next<>(same, text)),
+                Codec.utf8());
+    }
+
+    @Test
+    void aStartThatFailsBeforeTheNodeRunsIsNotRecorded() throws Exception {
+        member(Order.class).start().close();
+        assertThat(refusal(member(Noted.class).skipEntry("1:1"))).startsWith("skipEntry");
+        member(Urgent.class).start().close();
+    }
+
+    @Test
     void onlyMovedComponentsAreRefusedAfterAnOlderVersionRan() throws Exception {
         member(Noted.class).start().close();
         assertThat(refusal(member(Urgent.class))).contains("Urgent.urgent changed from String to boolean");

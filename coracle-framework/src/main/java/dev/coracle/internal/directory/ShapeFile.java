@@ -31,13 +31,19 @@ public final class ShapeFile {
     private final DataDirectory directory;
     private final Path path;
 
+    /** This start's shape; null if the file needs no change. */
+    private volatile @Nullable Shape changed;
+
+    /** The earlier shape, if this start has removed a part of it. */
+    private volatile @Nullable Shape beforeRollback;
+
     public ShapeFile(Disk disk, DataDirectory directory) {
         this.disk = disk;
         this.directory = directory;
         this.path = directory.path().resolve("shape");
     }
 
-    /** Refuses codecs that would misread the directory, and otherwise stores their shape. Precedes the start's record. */
+    /** Refuses codecs that would misread the directory. Precedes the start's record. */
     public void check(Settings<?, ?, ?> settings) throws StartException, StorageException {
         if (settings.inMemory) {
             return;
@@ -50,11 +56,22 @@ public final class ShapeFile {
             }
             if (stored != null && directory.holdsAnyLog()) {
                 requireCompatible(stored, shape, settings);
+                beforeRollback = ShapeChanges.removesAny(stored, shape) ? stored : null;
             }
         } catch (IOException e) {
             throw ClusterFile.ioFailure("read", path, e);
         }
-        write(shape);
+        changed = shape;
+    }
+
+    /** Stores the checked shape. Called just before the node runs, so that a start that fails earlier leaves no trace. */
+    public void store() {
+        write(changed);
+    }
+
+    /** Undoes a rollback's {@link #store}: the data seems to use a removed part, whose place must not be reused. */
+    public void onUndecodableData() {
+        write(beforeRollback);
     }
 
     private void requireCompatible(Shape stored, Shape shape, Settings<?, ?, ?> settings)
@@ -98,7 +115,10 @@ public final class ShapeFile {
         }
     }
 
-    private void write(Shape shape) {
+    private void write(@Nullable Shape shape) {
+        if (shape == null) {
+            return;
+        }
         Path temporary = path.resolveSibling("shape.tmp");
         try {
             try (DiskFile file = disk.open(temporary, Disk.Mode.CREATE_OR_TRUNCATE)) {

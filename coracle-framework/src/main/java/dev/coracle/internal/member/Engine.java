@@ -137,11 +137,12 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
             ClusterFile file = new DirectorySetup(
                             settings, world, resources.worker, resources.directory, resources.lifecycle.stopped())
                     .prepare(deadlineNanos);
-            new ShapeFile(world.disk(), resources.directory).check(settings);
+            ShapeFile shape = new ShapeFile(world.disk(), resources.directory);
+            shape.check(settings);
             RandomSource backoff = new SplittableRandom(world.random().nextLong())::nextInt;
             long startNonce = world.random().nextLong();
             Engine<C, R, S> engine = new Engine<>(settings, world, resources, file, certificate);
-            engine.run(backoff, startNonce, deadlineNanos);
+            engine.run(shape, backoff, startNonce, deadlineNanos);
             started = true;
             return engine;
         } finally {
@@ -320,13 +321,14 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
         return table.members().size() <= 1 && table.removed().isEmpty();
     }
 
-    private void run(RandomSource backoff, long startNonce, long deadlineNanos)
+    private void run(ShapeFile shape, RandomSource backoff, long startNonce, long deadlineNanos)
             throws StartException, StorageException {
         ListenerNotifier listeners = resources.listeners;
         listeners.watch(view);
         RaftObserver observer = new LeaderObserver(node, counters, protocol, route, listeners, worker, world.clock());
         NodeRunner runner = new NodeRunner(
-                settings, world, directory, stores, replica, machine, network, node, lifecycle, protocol, observer);
+                settings, world, directory, shape, stores, replica, machine, network, node, lifecycle, protocol,
+                observer);
         BackupSender sender = new BackupSender(backups, world.clock(), resources.backupWorker);
         resources.closeAtStop(
                 node.id(),

@@ -6,6 +6,7 @@ import dev.coracle.World;
 import dev.coracle.internal.application.MachineUse;
 import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.directory.ShapeFile;
 import dev.coracle.internal.directory.Stores;
 import dev.coracle.internal.local.Endpoint;
 import dev.coracle.internal.local.FailureAdvice;
@@ -18,6 +19,7 @@ import dev.coracle.internal.state.Replica;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.NodeConfig;
 import dev.coracle.node.RaftNode;
+import dev.coracle.node.RestoreException;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.RaftObserver;
 import java.util.SplittableRandom;
@@ -28,6 +30,7 @@ final class NodeRunner {
     private final Settings<?, ?, ?> settings;
     private final World world;
     private final DataDirectory directory;
+    private final ShapeFile shape;
     private final Stores stores;
     private final Replica<?, ?> replica;
     private final MachineUse<?, ?> machine;
@@ -46,6 +49,7 @@ final class NodeRunner {
             Settings<?, ?, ?> settings,
             World world,
             DataDirectory directory,
+            ShapeFile shape,
             Stores stores,
             Replica<?, ?> replica,
             MachineUse<?, ?> machine,
@@ -57,6 +61,7 @@ final class NodeRunner {
         this.settings = settings;
         this.world = world;
         this.directory = directory;
+        this.shape = shape;
         this.stores = stores;
         this.replica = replica;
         this.machine = machine;
@@ -86,6 +91,7 @@ final class NodeRunner {
         started.onFailure(this::onFailure);
         machine.begin(started.view().applied() > 0);
         usesMachine = true;
+        shape.store();
         ClusterFile file = directory.member();
         if (file.state() == ClusterFile.State.NEW) {
             // From now on the node may vote, so an empty log must never again be mistaken for a new one.
@@ -101,6 +107,9 @@ final class NodeRunner {
     @SuppressWarnings("ReferenceEquality") // Another failure may have stopped the node first.
     private void onFailure(Throwable cause) {
         CommandTracker.Failed command = replica.tracker().failed();
+        if (cause instanceof RestoreException || (command != null && command.type() == null)) {
+            shape.onUndecodableData();
+        }
         if (command == null || command.thrown() != cause) {
             lifecycle.fail(cause);
             return;

@@ -21,6 +21,7 @@ public final class ShapeChanges {
     private final Shape after;
     private final Set<List<Integer>> compared = new HashSet<>();
     private final List<Change> changes = new ArrayList<>();
+    private boolean removed;
 
     private ShapeChanges(Shape before, Shape after) {
         this.before = before;
@@ -31,6 +32,13 @@ public final class ShapeChanges {
         ShapeChanges search = new ShapeChanges(before, after);
         search.compareByName(before.codecs(), after.codecs());
         return search.changes.stream().distinct().toList();
+    }
+
+    /** Whether components, permitted types or constants are gone, as after a rollback. */
+    public static boolean removesAny(Shape before, Shape after) {
+        ShapeChanges search = new ShapeChanges(before, after);
+        search.compareByName(before.codecs(), after.codecs());
+        return search.removed;
     }
 
     private void compareByName(List<Shape.Part> oldParts, List<Shape.Part> newParts) {
@@ -65,6 +73,7 @@ public final class ShapeChanges {
 
     private void compareComponents(Shape.Type old, Shape.Type now) {
         List<String> oldNames = names(old.parts());
+        removed |= now.parts().size() < oldNames.size();
         for (int i = 0; i < now.parts().size(); i++) {
             Shape.Part part = now.parts().get(i);
             String where = now.name() + "." + part.name();
@@ -81,6 +90,7 @@ public final class ShapeChanges {
     private void compareAlternatives(String where, Shape.Type old, Shape.Type now) {
         List<String> lost = namesOnlyIn(old, now);
         List<String> gained = namesOnlyIn(now, old);
+        removed |= !lost.isEmpty();
         if (!lost.isEmpty() && !gained.isEmpty()) {
             changes.add(new Change(where + ": " + text(now) + " has " + gained + " in place of " + lost, false));
         }
