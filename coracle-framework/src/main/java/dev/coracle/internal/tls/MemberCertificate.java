@@ -45,6 +45,7 @@ public final class MemberCertificate {
 
     private volatile List<String> warnings = List.of();
     private volatile @Nullable Instant expiry;
+    private Set<String> logged = Set.of();
 
     /** Checks at once what does not depend on the member's address, so that a failing join is explained in the log. */
     public MemberCertificate(
@@ -97,7 +98,7 @@ public final class MemberCertificate {
                 found.add("other members refuse this one, because " + verdict.text());
             }
         }
-        found.stream().filter(warning -> !warnings.contains(warning)).forEach(LOG::warn);
+        log(found, List.of(served, shown));
         Credentials reloadable = server.reloadable();
         if (reloadable != null) {
             found.addAll(reloadable.warnings());
@@ -107,6 +108,19 @@ public final class MemberCertificate {
                 .min(Comparator.naturalOrder())
                 .orElse(null);
         warnings = List.copyOf(found);
+    }
+
+    /** CA:TRUE is only logged: it breaks nothing, and any warning makes {@code cluster status} fail, in older versions too. */
+    private void log(Set<String> found, List<List<X509Certificate>> paths) {
+        Set<String> lines = new LinkedHashSet<>(found);
+        for (List<X509Certificate> path : paths) {
+            if (path.size() > 1 && path.get(0).getBasicConstraints() >= 0) {
+                lines.add(Chains.describe(path.get(0)) + " has CA:TRUE, so its key can sign other certificates:"
+                        + " issue it again with basicConstraints=critical,CA:FALSE");
+            }
+        }
+        lines.stream().filter(line -> !logged.contains(line)).forEach(LOG::warn);
+        logged = lines;
     }
 
     /** Checks dates and signers, and returns the path to the authority. */
@@ -123,11 +137,6 @@ public final class MemberCertificate {
         if (!path.isEmpty() && !authorities.isEmpty()) {
             Chains.missingAuthority(path, authorities)
                     .ifPresent(text -> found.add(text + ": add the authority, or the intermediate certificates"));
-        }
-        if (path.size() > 1 && path.get(0).getBasicConstraints() >= 0) {
-            found.add(
-                    Chains.describe(path.get(0))
-                            + " has CA:TRUE, so its key can sign other certificates: issue it again with basicConstraints=critical,CA:FALSE");
         }
         return path;
     }

@@ -5,6 +5,11 @@ import static dev.coracle.TlsFixtures.tls;
 import static dev.coracle.TlsFixtures.write;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import dev.coracle.Raft;
 import dev.coracle.TlsFiles;
 import dev.coracle.node.Clock;
 import io.grpc.ChannelCredentials;
@@ -21,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.slf4j.LoggerFactory;
 
 class MemberCertificateTest {
     @TempDir
@@ -60,7 +66,6 @@ class MemberCertificateTest {
         "one-day, 2040-01-01, 127.0.0.1:1, expires at 2040-01-02",
         "one-day, 2030-01-01, 127.0.0.1:1, is not valid before 2040-01-01",
         "foreign, 2030-01-01, 127.0.0.1:1, is signed by CN=other",
-        "ca-true, 2030-01-01, 127.0.0.1:1, has CA:TRUE",
         "forged, 2030-01-01, 127.0.0.1:1, must not sign others",
         "elsewhere, 2030-01-01, elsewhere.example:1, lacks the extended key usage clientAuth",
         "elsewhere, 2030-01-01, elsewhere.example:1, is not that of a member"
@@ -75,6 +80,27 @@ class MemberCertificateTest {
         } else {
             assertThat(warnings).anyMatch(warning -> warning.contains(expected));
         }
+    }
+
+    @Test
+    void aCertificateThatCanSignIsLoggedOnceAndLeavesTheStatusClean() throws Exception {
+        TlsFiles files = tls("ca-true");
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.start();
+        Logger logger = (Logger) LoggerFactory.getLogger(Raft.class);
+        Level before = logger.getLevel();
+        logger.setLevel(Level.WARN);
+        logger.addAppender(log);
+        try {
+            assertThat(check(files.server(), files.channel(), "127.0.0.1:1").warnings())
+                    .isEmpty();
+        } finally {
+            logger.detachAppender(log);
+            logger.setLevel(before);
+        }
+        assertThat(List.copyOf(log.list))
+                .filteredOn(event -> event.getMessage().contains("CN=ca-true has CA:TRUE"))
+                .hasSize(1);
     }
 
     @Test
