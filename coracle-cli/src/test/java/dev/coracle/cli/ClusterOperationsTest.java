@@ -82,7 +82,7 @@ class ClusterOperationsTest {
         assertThat(output).contains(line(2, "voter"));
         assertThat(run("snapshot", "3")).as(() -> output).isZero();
         assertThat(output).startsWith("node 3 has a snapshot at ");
-        assertThat(run("verify")).as(() -> output).isZero();
+        assertThat(run("verify", "--timeout=2m")).as(() -> output).isZero();
         assertThat(output).contains("node 3  e3b0c442", "all members agree at index ", "repeat under load");
         assertThat(run("verify", "--timeout=0")).isEqualTo(2);
         assertThat(run("add")).isZero();

@@ -19,17 +19,18 @@ import picocli.CommandLine.Option;
 final class VerifyCommand extends ClusterOperations.Operation {
     @Option(
             names = "--timeout",
-            paramLabel = "SECONDS",
-            defaultValue = "600",
+            paramLabel = "DURATION",
+            converter = DurationConverter.class,
+            defaultValue = "10m",
             description = "How long the members may take to write their states (default: ${DEFAULT-VALUE}).")
-    private int seconds;
+    private Duration timeout = Duration.ZERO;
 
     @Override
     int run(ClusterClient client, PrintWriter out) {
-        if (seconds < 1) {
-            throw new IllegalArgumentException("--timeout: " + seconds + " must be at least 1");
+        if (timeout.toSeconds() < 1) {
+            throw new IllegalArgumentException("--timeout: " + timeout.toMillis() + "ms must be at least 1s");
         }
-        Verification result = RunningCluster.await(client.verify(Duration.ofSeconds(seconds)));
+        Verification result = RunningCluster.await(client.verify(timeout));
         result.digests().forEach((id, digest) -> out.println(ClusterTable.name(id) + "  " + digest));
         if (!result.problems().isEmpty()) {
             result.problems().forEach(out::println);
