@@ -22,7 +22,13 @@ class LogLinesTest {
 
     private final Level level = CORACLE.getLevel();
     private final boolean additive = CORACLE.isAdditive();
-    private final ListAppender<ILoggingEvent> heard = new ListAppender<>();
+    private final ListAppender<ILoggingEvent> heard = new ListAppender<>() {
+        @Override
+        protected void append(ILoggingEvent event) {
+            event.prepareForDeferredProcessing();
+            super.append(event);
+        }
+    };
 
     @BeforeEach
     void listen() {
@@ -55,6 +61,8 @@ class LogLinesTest {
         // The core speaks to its developers, through a logger of its own.
         List<ILoggingEvent> lines = List.copyOf(heard.list).stream()
                 .filter(event -> !event.getLoggerName().equals("dev.coracle.raft"))
+                // Earlier tests' certificates are watched until they are garbage-collected.
+                .filter(event -> !event.getThreadName().startsWith("coracle-certificates"))
                 .toList();
         assertThat(lines)
                 .extracting(ILoggingEvent::getFormattedMessage)

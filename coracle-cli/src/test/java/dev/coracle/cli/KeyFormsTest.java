@@ -2,6 +2,8 @@ package dev.coracle.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
 import dev.coracle.Codec;
 import dev.coracle.Raft;
 import dev.coracle.RaftClient;
@@ -16,10 +18,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.slf4j.LoggerFactory;
 
 /** Each form of key serves a member, and lets a client and the command line talk to it. */
 @Timeout(120)
@@ -28,6 +33,19 @@ class KeyFormsTest {
 
     @TempDir
     private Path directory;
+
+    private final Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
+    private final Level level = root.getLevel();
+
+    @BeforeEach
+    void quiet() {
+        root.setLevel(Level.WARN);
+    }
+
+    @AfterEach
+    void restore() {
+        root.setLevel(level);
+    }
 
     @ParameterizedTest
     @CsvSource({
