@@ -284,7 +284,6 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * Compares digests of all members' snapshots, pinned at one index, while commands go on. Stops no member, whatever it
      * finds. Members that are down, too slow or of an older version are reported as not compared. Needs a leader and a
      * native cluster, and takes at least an election timeout. A later verification ends one that is still running.
-     * The state machine must allow {@linkplain StateMachine#snapshot several pinned states} at once.
      *
      * @param timeout how long it may take, greater than 0; each member writes its state up to twice
      */

@@ -39,8 +39,8 @@ public interface StateMachine<C, R extends @Nullable Object> {
 
     /**
      * Pins the state as it is now, to be written while commands go on being applied. Must not take long: it pins, for
-     * example by copying references to immutable parts; {@link PinnedState#writeTo} does the work. During {@link Raft#verify},
-     * up to three states are pinned at once, and two threads may each write one.
+     * example by copying references to immutable parts; {@link PinnedState#writeTo} does the work. A member closes one pinned
+     * state before it pins the next.
      */
     PinnedState snapshot();
 

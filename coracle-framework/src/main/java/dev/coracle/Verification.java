@@ -12,7 +12,8 @@ import java.util.Map;
  * @param digests the SHA-256 of each compared member's snapshot in hexadecimal, by member id
  * @param differing the members whose digest differs from that of a majority of the compared ones; all of them if there is
  *     no such majority
- * @param pinningChecked whether a member wrote its snapshot again after later commands, which reveals one that is not pinned
+ * @param pinningChecked whether a member applied later commands before it wrote its snapshot. The members write at different
+ *     moments, so they then differ if the state is not pinned
  * @param problems a sentence for each difference and each member that was not compared; empty if all members agree
  */
 public record Verification(

@@ -6,7 +6,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -39,20 +38,6 @@ class VerificationTest {
         }
     }
 
-    /** Makes a machine apply a command after each write of a pinned state. */
-    private void addLoad(FaultyMachine machine) {
-        Supplier<StateMachine.PinnedState> pin = machine.pin;
-        machine.pin = () -> {
-            StateMachine.PinnedState pinned = pin.get();
-            return out -> {
-                pinned.writeTo(out);
-                machine.raft
-                        .readAt(first.proposeWithIndex("more").join().index(), state -> true)
-                        .join();
-            };
-        };
-    }
-
     @Test
     void findsALeakedStateAndRandomness() throws Exception {
         start(3);
@@ -79,16 +64,18 @@ class VerificationTest {
     }
 
     @Test
-    void findsAnUnpinnedStateUnderLoadAndAcceptsPinnedOnes() throws Exception {
+    void findsAStateThatNoMemberPinsUnderLoad() throws Exception {
         start(3);
-        FaultyMachine unpinned = machines.get(2);
-        unpinned.pin = () -> FaultyMachine.writing(unpinned.lines);
-        machines.forEach(this::addLoad);
-
-        Verification result = first.verify(TIMEOUT).join();
-
-        assertThat(result.pinningChecked()).isTrue();
-        assertThat(result.problems()).singleElement().asString().contains("node 3", "its state is not pinned");
+        machines.forEach(machine -> machine.pin = () -> FaultyMachine.writing(machine.lines));
+        // A starved machine may apply nothing between the members' writes.
+        Cluster.until("the members differ", () -> {
+            CompletableFuture<Verification> result = first.verify(TIMEOUT);
+            while (!result.isDone()) {
+                first.propose("more").join();
+            }
+            return !result.join().differing().isEmpty();
+        });
+        assertThat(first.verify(TIMEOUT).join().problems()).isEmpty();
     }
 
     @Test
@@ -121,7 +108,7 @@ class VerificationTest {
         CompletableFuture<Verification> replaced = first.verify(TIMEOUT);
         writing.get();
 
-        assertThat(first.verify(TIMEOUT).join().problems())
+        assertThat(first.verify(Duration.ofSeconds(6)).join().problems())
                 .singleElement()
                 .asString()
                 .contains("still writing");

@@ -10,10 +10,7 @@ import picocli.CommandLine.Option;
 /** The command {@code cluster verify}. */
 @Command(
         name = "verify",
-        description = {
-            "Compares the members' states at one index, and names those that differ. Stops nobody.",
-            "The state machine must allow three pinned snapshots at once."
-        },
+        description = "Compares the members' states at one index, and names those that differ. Stops nobody.",
         exitCodeListHeading = "%nExit status:%n",
         exitCodeList = {"0:all members agree", "1:a member differs or cannot be compared", "2:wrong arguments"})
 final class VerifyCommand extends ClusterOperations.Operation {
@@ -34,10 +31,13 @@ final class VerifyCommand extends ClusterOperations.Operation {
         result.digests().forEach((id, digest) -> out.println(ClusterTable.name(id) + "  " + digest));
         if (!result.problems().isEmpty()) {
             result.problems().forEach(out::println);
+            if (result.pinningChecked() && !result.differing().isEmpty()) {
+                out.println("commands were applied meanwhile: if the members agree when idle, the state is not pinned");
+            }
             return 1;
         }
         out.println("all members agree at index " + result.index());
-        if (!result.pinningChecked()) {
+        if (!result.pinningChecked() && result.digests().size() > 1) {
             out.println("no command was applied meanwhile: repeat under load to check that snapshots are pinned");
         }
         return 0;

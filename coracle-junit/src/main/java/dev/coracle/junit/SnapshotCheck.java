@@ -27,8 +27,6 @@ final class SnapshotCheck<C, R extends @Nullable Object, S extends StateMachine<
             "is not pinned: snapshot() must copy whatever later commands modify, since writeTo runs after them";
     private static final String NOT_REPLACING =
             "does not replace an existing state: restore must discard everything that the machine had";
-    private static final String NOT_INDEPENDENT =
-            "is affected by a later snapshot: pinned states must share no buffer or flag, since verify holds several";
 
     private final Supplier<? extends S> machines;
     private final Codec<C> codec;
@@ -61,7 +59,6 @@ final class SnapshotCheck<C, R extends @Nullable Object, S extends StateMachine<
         counts().forEach(count -> check(count, count, Math.max(0, count - 1), NOT_REPLACING));
         // Leaves something to discard even if no command removes anything.
         counts().forEach(count -> check(count, count, all, NOT_REPLACING));
-        counts().forEach(count -> check(count, all, 0, NOT_INDEPENDENT));
     }
 
     private IntStream counts() {
@@ -76,12 +73,7 @@ final class SnapshotCheck<C, R extends @Nullable Object, S extends StateMachine<
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try {
             try (StateMachine.PinnedState pinned = source.snapshot()) {
-                for (int position = pinnedAfter; position < writtenAfter; position++) {
-                    apply(source, position);
-                    if (mistake.equals(NOT_INDEPENDENT)) {
-                        source.snapshot().close();
-                    }
-                }
+                IntStream.range(pinnedAfter, writtenAfter).forEach(position -> apply(source, position));
                 pinned.writeTo(bytes);
             }
             target.restore(new ByteArrayInputStream(bytes.toByteArray()));

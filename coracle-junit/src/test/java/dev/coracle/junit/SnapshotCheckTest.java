@@ -25,7 +25,6 @@ class SnapshotCheckTest {
         private final Set<String> tickets = new TreeSet<>();
         private final String mistake;
         private long next;
-        private Set<String> lastPinned;
 
         Tickets(String mistake) {
             this.mistake = mistake;
@@ -43,10 +42,9 @@ class SnapshotCheckTest {
         @Override
         public PinnedState snapshot() {
             Set<String> pinned = mistake.equals("nopin") ? tickets : Set.copyOf(tickets);
-            lastPinned = pinned;
             return out -> {
                 Writer writer = new OutputStreamWriter(out, UTF_8);
-                writer.write(String.join("\n", mistake.equals("onepin") ? lastPinned : pinned));
+                writer.write(String.join("\n", pinned));
                 if (!mistake.equals("noflush")) {
                     writer.flush();
                 }
@@ -92,7 +90,6 @@ class SnapshotCheckTest {
         "nocounter, after command 1 is incomplete, ben0",
         "throws, is incomplete, too short",
         "nopin, is not pinned, ben1",
-        "onepin, is affected by a later snapshot, ben1",
         "noclear, does not replace an existing state, ben1",
         "random, apply must be deterministic, After command 1"
     })

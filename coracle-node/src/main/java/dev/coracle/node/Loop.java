@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import org.jctools.queues.atomic.SpscAtomicArrayQueue;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -74,6 +75,7 @@ final class Loop extends NodeAgent {
     private final CommittedEntries committed;
     private final ApplierQueue applier;
     private final SnapshotCycle snapshots;
+    private final BooleanSupplier reserveSnapshot;
     private final Compaction compaction;
 
     private final RequestQueue requests;
@@ -119,6 +121,7 @@ final class Loop extends NodeAgent {
             RequestQueue requests,
             Channels channels,
             ApplierActivity activity,
+            BooleanSupplier reserveSnapshot,
             Lifecycle lifecycle) {
         super("loop", lifecycle);
         HardState hardState = log.recoveredState();
@@ -147,6 +150,7 @@ final class Loop extends NodeAgent {
         this.committed = new CommittedEntries(writes);
         this.applier = new ApplierQueue(channels);
         this.snapshots = new SnapshotCycle(config, recovered);
+        this.reserveSnapshot = reserveSnapshot;
         this.compaction = new Compaction(config, raw, log, store, ticks, channels);
 
         this.requests = requests;
@@ -784,8 +788,10 @@ final class Loop extends NodeAgent {
             return;
         }
         if (due && (index > newest.index() || snapshots.isUnreadable())) {
-            snapshots.begin();
-            applier.add(new ApplyWork.Pin());
+            if (reserveSnapshot.getAsBoolean()) {
+                snapshots.begin();
+                applier.add(new ApplyWork.Pin());
+            }
         } else if (newest.index() > 0 && (requested || snapshots.isCheckDue(nowNanos))) {
             snapshots.beginCheck();
             handToSnapshotWriter(new SnapshotWork.Verify(newest));

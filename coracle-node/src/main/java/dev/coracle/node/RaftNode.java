@@ -112,6 +112,7 @@ public final class RaftNode implements AutoCloseable {
                 requests,
                 channels,
                 applier.activity(),
+                stateMachine::reserveSnapshot,
                 lifecycle);
         inbox.onWork(loop::wake, loop::help);
         housekeeping = new Housekeeping(log.housekeeping(), lifecycle);

@@ -42,6 +42,14 @@ public interface StateMachine {
     /** Notes a configuration that takes effect at {@code index}, with the change that led to it. */
     default void configurationChanged(long index, ConfChangeV2 change, ConfState configuration) {}
 
+    /**
+     * Asked before each {@link #snapshot}, by the loop's thread, so it must be thread-safe and must not block. True, the
+     * default, is followed by that call unless the node stops. False postpones the snapshot, and the node asks again.
+     */
+    default boolean reserveSnapshot() {
+        return true;
+    }
+
     /** Pins the state as of the last applied entry. Must not take long. */
     PinnedSnapshot snapshot();
 

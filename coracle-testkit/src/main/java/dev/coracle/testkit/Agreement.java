@@ -220,6 +220,9 @@ final class Agreement<C, R extends @Nullable Object> {
 
         @Override
         public PinnedState snapshot() {
+            if (openPin != null) {
+                fail(Invariant.SNAPSHOTS_ALIKE, source.member + " pinned a state before it closed the previous one");
+            }
             Pin pin = new Pin();
             openPin = pin;
             return pin;
@@ -268,7 +271,7 @@ final class Agreement<C, R extends @Nullable Object> {
         private long currentState() {
             try {
                 if (diagnosing && openPin != null) {
-                    // A machine needs several pins only for verifications, which its application may never run.
+                    // A machine need not support several pins at once.
                     openPin.writeEarly();
                 }
                 try (PinnedState pinned = machine.snapshot()) {

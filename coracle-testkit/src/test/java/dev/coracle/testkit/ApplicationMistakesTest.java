@@ -108,7 +108,7 @@ class ApplicationMistakesTest {
         ByteArrayOutputStream snapshot = new ByteArrayOutputStream();
         try (StateMachine.PinnedState pinned = leader.snapshot()) {
             leader.apply("ben");
-            leader.snapshot().close();
+            leader.compareState();
             pinned.writeTo(snapshot);
         }
         follower.restore(new ByteArrayInputStream(snapshot.toByteArray()));

@@ -24,7 +24,7 @@ class SlowVerificationTest {
 
             assertThat(leader.verify(LONG).join().digests()).hasSize(3);
             assertThat(leader.verify(Duration.ofMillis(150)).join().problems())
-                    .hasSize(3)
+                    .isNotEmpty()
                     .allMatch(text -> text.endsWith("raise the timeout"));
 
             cluster.host(slow).hangMachine(LONG.toNanos());

@@ -52,6 +52,8 @@ public final class MachineUse<C, R extends @Nullable Object> implements StateMac
 
     @Override
     public PinnedState snapshot() {
+        // Saving pins a state too, so it must not happen while this one is open.
+        saveInitialState();
         return delegate.snapshot();
     }
 

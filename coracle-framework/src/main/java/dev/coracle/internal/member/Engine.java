@@ -218,6 +218,7 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
         digest = new LocalDigest(
                 file.id(),
                 machine,
+                replica.pinPermit(),
                 replica::membership,
                 replica.tracker(),
                 world.threads().worker("coracle-verify-" + Long.toUnsignedString(file.id())),

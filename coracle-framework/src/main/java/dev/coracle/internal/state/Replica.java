@@ -73,6 +73,7 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
     private final boolean olderMembers;
     private volatile Membership membership = Membership.NONE;
     private Consumer<Membership> onMembership = members -> {};
+    private final PinPermit pinPermit = new PinPermit();
     private MarkListener marks = (index, nonce) -> {};
     private long lastSkippedIndex;
 
@@ -113,6 +114,10 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
     /** Called before the applier runs. */
     public void onMark(MarkListener listener) {
         marks = listener;
+    }
+
+    public PinPermit pinPermit() {
+        return pinPermit;
     }
 
     /** Whether some members may run a version without client sessions. */
@@ -310,6 +315,11 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
     }
 
     @Override
+    public boolean reserveSnapshot() {
+        return pinPermit.tryAcquireForSnapshot();
+    }
+
+    @Override
     public PinnedSnapshot snapshot() {
         SnapshotHead head = new SnapshotHead(membership.table(), sessions.pin(), olderMembers ? null : hash.end());
         StateMachine.PinnedState state = machine.snapshot();
@@ -325,7 +335,11 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
 
             @Override
             public void close() {
-                state.close();
+                try {
+                    state.close();
+                } finally {
+                    pinPermit.release();
+                }
             }
         };
     }

@@ -8,12 +8,12 @@ import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.settings.Timing;
 import dev.coracle.internal.state.CommandTracker;
 import dev.coracle.internal.state.Membership;
+import dev.coracle.internal.state.PinPermit;
 import java.util.ConcurrentModificationException;
 import java.util.List;
 import java.util.Objects;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -22,14 +22,18 @@ import org.jspecify.annotations.Nullable;
  * One member's part of a verification: pins the state at the expected mark, and hashes it on a worker. Other marks, such
  * as those replayed after a restart, are ignored. A new verification replaces the previous one. Thread-safe.
  *
- * <p>A snapshot that is not pinned can be equally wrong on all members. So the state is pinned twice, and the second pin is
- * written an election timeout after the first: the digests differ if later commands show through.
+ * <p>A snapshot that is not pinned can be equally wrong on all members. So they write at different moments within an election
+ * timeout: their digests differ if later commands show through.
  */
 public final class LocalDigest {
     private static final int CLOSE_WAIT_SECONDS = 5;
 
+    /** How long snapshots wait for the mark. The verifier may be gone, or the mark may need a snapshot to commit. */
+    private static final int DEFERRAL_ELECTION_TIMEOUTS = 3;
+
     private final long id;
     private final StateMachine<?, ?> machine;
+    private final PinPermit permit;
     private final Supplier<Membership> membership;
     private final CommandTracker commands;
     private final World.Worker worker;
@@ -39,20 +43,22 @@ public final class LocalDigest {
     private final ReentrantLock writing = new ReentrantLock();
 
     private volatile @Nullable Job current;
-    /** The only job that may hold pins. */
-    private volatile @Nullable Job lastPinned;
+    /** The pinned state until it is written. The thread that removes it closes it and releases the permit. */
+    private final AtomicReference<StateMachine.@Nullable PinnedState> pinned = new AtomicReference<>();
 
     private volatile boolean closed;
 
     public LocalDigest(
             long id,
             StateMachine<?, ?> machine,
+            PinPermit permit,
             Supplier<Membership> membership,
             CommandTracker commands,
             World.Worker worker,
             Timing timing) {
         this.id = id;
         this.machine = machine;
+        this.permit = permit;
         this.membership = membership;
         this.commands = commands;
         this.worker = worker;
@@ -73,38 +79,39 @@ public final class LocalDigest {
             return DigestReply.failed(Ids.nameOf(id) + " answers at its address");
         }
         Job job = current;
-        if (job != null && job.nonce == request.nonce()) {
-            return job.progress;
+        if (job == null || job.nonce != request.nonce()) {
+            if (!request.prepare()) {
+                return DigestReply.failed("it has restarted, or another verification has begun; try again");
+            }
+            job = new Job(request.nonce(), timing.nanoTime() + request.leftNanos());
+            current = job;
         }
-        if (!request.prepare()) {
-            return DigestReply.failed("it has restarted, or another verification has begun; try again");
-        }
-        current = new Job(request.nonce(), timing.nanoTime() + request.leftNanos());
-        return DigestReply.WAITING;
+        return request.prepare() ? job.prepare() : job.progress;
     }
 
     /** Called on the applier thread for each mark in the log. */
     public void onMark(long index, long nonce) {
         Job job = current;
-        if (job == null
-                || job.nonce != nonce
-                || job.progress.stage() != DigestReply.Stage.WAITING
-                || job.isCancelled()) {
+        if (job == null || job.nonce != nonce || !job.awaitsMark()) {
             return;
         }
-        unpin();
-        if (writing.isLocked()) {
-            job.progress = DigestReply.failed("it is still writing the snapshot of an earlier verification");
-        } else {
-            lastPinned = job;
+        if (permit.tryAcquire()) {
             job.pin(index);
+        } else {
+            job.progress = DigestReply.failed("it is still writing an earlier snapshot; try again");
         }
     }
 
     private void unpin() {
-        Job job = lastPinned;
-        if (job != null) {
-            job.unpin();
+        StateMachine.PinnedState state = pinned.getAndSet(null);
+        if (state != null) {
+            try {
+                ApplicationCode.run(StateMachine.PinnedState::close, state);
+            } catch (ApplicationCode.FailedException e) {
+                e.log("closing a pinned state failed");
+            } finally {
+                permit.release();
+            }
         }
     }
 
@@ -121,9 +128,7 @@ public final class LocalDigest {
     private final class Job {
         private final long nonce;
         private final long deadlineNanos;
-        /** The thread that removes a pin closes it. */
-        private final Queue<StateMachine.PinnedState> pins = new ConcurrentLinkedQueue<>();
-
+        private volatile long deferUntilNanos;
         private volatile DigestReply progress = DigestReply.WAITING;
 
         Job(long nonce, long deadlineNanos) {
@@ -135,73 +140,65 @@ public final class LocalDigest {
             return closed || !equals(current) || timing.nanoTime() - deadlineNanos > 0;
         }
 
+        boolean awaitsMark() {
+            return progress.stage() == DigestReply.Stage.WAITING && !isCancelled();
+        }
+
+        /** Replies {@code WRITING} while an earlier snapshot is in the way. */
+        DigestReply prepare() {
+            deferUntilNanos = timing.nanoTime() + DEFERRAL_ELECTION_TIMEOUTS * timing.electionNanos();
+            permit.deferSnapshotsWhile(() -> awaitsMark() && timing.nanoTime() - deferUntilNanos < 0);
+            return permit.isHeld() ? DigestReply.WRITING : progress;
+        }
+
         void pin(long index) {
             progress = DigestReply.WRITING;
+            if (!guarded(
+                    "pinning",
+                    () -> pinned.set(Objects.requireNonNull(machine.snapshot(), "snapshot() returned null")))) {
+                permit.release();
+                return;
+            }
             List<Long> members = List.copyOf(membership.get().table().members().keySet());
-            guarded("pinning", () -> {
-                for (int i = 0; i < 2; i++) {
-                    pins.add(Objects.requireNonNull(machine.snapshot(), "snapshot() returned null"));
-                }
-                onWorker(0, () -> {
-                    String first = digestNextPin();
-                    onWorker(timing.electionNanos(), () -> finish(first, index, members));
-                });
-            });
-        }
-
-        private void finish(String first, long index, List<Long> members) {
-            boolean commandsFollowed = commands.lastIndex() > index;
-            boolean pinned = !commandsFollowed || digestNextPin().equals(first);
-            unpin();
-            String unpinned = "it wrote two different snapshots of index " + index
-                    + ", so its state is not pinned, or writeTo depends on more than the state";
-            progress = pinned
-                    ? new DigestReply(DigestReply.Stage.DONE, first, index, members, commandsFollowed)
-                    : new DigestReply(DigestReply.Stage.FAILED, unpinned, 0, List.of(), true);
-        }
-
-        private String digestNextPin() {
-            return DigestStream.digest(pins.remove(), this::isCancelled);
-        }
-
-        private void onWorker(long delayNanos, Runnable step) {
+            int rank = members.indexOf(id);
             worker.schedule(
-                    () -> {
-                        if (isCancelled()) {
-                            unpin();
-                            return;
-                        }
-                        writing.lock();
-                        try {
-                            guarded("writing", step);
-                        } finally {
-                            writing.unlock();
-                        }
-                    },
-                    delayNanos);
+                    () -> write(index, members), rank <= 0 ? 0 : timing.electionNanos() / members.size() * rank);
         }
 
-        private void guarded(String action, Runnable step) {
+        private void write(long index, List<Long> members) {
+            if (isCancelled()) {
+                unpin();
+                return;
+            }
+            writing.lock();
+            try {
+                StateMachine.PinnedState state = pinned.getAndSet(null);
+                if (state != null) {
+                    boolean commandsFollowed = members.size() > 1 && commands.lastIndex() > index;
+                    guarded("writing", () -> {
+                        String digest = DigestStream.digest(state, this::isCancelled);
+                        progress = new DigestReply(DigestReply.Stage.DONE, digest, index, members, commandsFollowed);
+                    });
+                    permit.release();
+                }
+            } finally {
+                writing.unlock();
+            }
+        }
+
+        /** Runs application code, and reports its failure as this job's. */
+        private boolean guarded(String action, Runnable step) {
             try {
                 ApplicationCode.run(Runnable::run, step);
+                return true;
             } catch (ApplicationCode.FailedException e) {
-                unpin();
                 if (!isCancelled()) {
                     e.log(action + " a snapshot for a verification failed");
                     String hint =
                             e.thrown() instanceof ConcurrentModificationException ? ", so its state is not pinned" : "";
                     progress = DigestReply.failed(action + " its snapshot threw " + e.getMessage() + hint);
                 }
-            }
-        }
-
-        void unpin() {
-            for (StateMachine.PinnedState pin = pins.poll(); pin != null; pin = pins.poll()) {
-                try {
-                    ApplicationCode.run(StateMachine.PinnedState::close, pin);
-                } catch (ApplicationCode.FailedException e) {
-                    e.log("closing a pinned state failed");
-                }
+                return false;
             }
         }
     }

@@ -69,8 +69,8 @@ public final class Verifier {
                 reply.done(Comparison.of(replies));
             }
         };
-        askAll(members, member -> ask(member, true).exceptionally(Verifier::failure), prepared -> {
-            if (!prepared.containsValue(DigestReply.WAITING)) {
+        prepare(members, route.nanoTime() + patienceNanos / 2, prepared -> {
+            if (prepared.values().stream().allMatch(one -> one.stage() == DigestReply.Stage.FAILED)) {
                 report.accept(prepared);
                 return;
             }
@@ -90,6 +90,19 @@ public final class Verifier {
                             report));
             CloseSessionTask mark = new CloseSessionTask(new SessionId(Replica.MARK_SESSION, nonce));
             new Attempt<>(route, mark, route.nanoTime() + Math.min(patienceNanos, leftNanos()), collect).begin();
+        });
+    }
+
+    /** Gives the members until {@code untilNanos} to finish the snapshots that they are writing. */
+    private void prepare(List<Member> members, long untilNanos, Consumer<Map<Long, DigestReply>> next) {
+        askAll(members, member -> ask(member, true).exceptionally(Verifier::failure), prepared -> {
+            if (prepared.containsValue(DigestReply.WRITING)
+                    && !route.hasStopped()
+                    && untilNanos - route.nanoTime() > POLL_NANOS) {
+                route.schedule(() -> prepare(members, untilNanos, next), POLL_NANOS);
+            } else {
+                next.accept(prepared);
+            }
         });
     }
 
