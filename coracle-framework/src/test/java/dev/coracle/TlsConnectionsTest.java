@@ -26,10 +26,13 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
@@ -205,6 +208,81 @@ class TlsConnectionsTest {
         assertThat(List.of(failure(caller, raft), failure(caller, raft), failure(caller, raft)))
                 .doesNotContain("")
                 .anyMatch(text -> text.contains("signed by CN=authority"));
+    }
+
+    @Test
+    void anOpenRequestDoesNotKeepAConnectionToAWithdrawnServer() throws Exception {
+        ServerSocket server = open(context(tls("member"), "TLSv1.3")
+                .getServerSocketFactory()
+                .createServerSocket(0, 1, InetAddress.getByName("127.0.0.1")));
+        Path authorities = write(directory.resolve("ca"), "authority");
+        TlsFiles own = tls("member", authorities);
+        var request = Calls.send(
+                caller(own.channel()),
+                0,
+                "127.0.0.1:" + server.getLocalPort(),
+                CallKind.STATUS,
+                new byte[0],
+                Cluster.PATIENCE);
+        SSLSocket socket = (SSLSocket) open(server.accept());
+        socket.setHandshakeApplicationProtocolSelector((unused, offered) -> "h2");
+        socket.getInputStream().skipNBytes(1);
+
+        write(authorities, "other");
+        own.refresh();
+
+        // An empty SETTINGS frame of HTTP/2, after which the request is sent.
+        socket.getOutputStream().write(new byte[] {0, 0, 0, 4, 0, 0, 0, 0, 0});
+        socket.getInputStream().transferTo(OutputStream.nullOutputStream());
+        assertThatThrownBy(request::join).hasMessageContaining("signed by CN=authority");
+    }
+
+    @Test
+    void aChangeOfAuthorityCostsNoWriteAndNoElection() throws Exception {
+        Path authorities = write(directory.resolve("ca"), "authority", "other");
+        Path certificate = write(directory.resolve("own"), "foreign");
+        List<TlsFiles> files = new ArrayList<>();
+        for (int i = 0; i < 4; i++) {
+            files.add(TlsFiles.of(certificate, fixture("ec.key"), authorities));
+        }
+        var leader = open(member().electionTicks(50).tls(files.get(0)).start());
+        String address = leader.raftAddress();
+        List<Proposer<String, Long>> writers = List.of(
+                open(member().electionTicks(50).tls(files.get(1)).join(address).start()),
+                open(member().electionTicks(50).tls(files.get(2)).join(address).start()),
+                open(RaftClient.builder(Codec.utf8(), Codec.int64())
+                        .addresses(address)
+                        .tls(files.get(3).channel())
+                        .requestTimeout(Cluster.PATIENCE)
+                        .open()));
+        writeDuring(writers, () -> {});
+        long term = leader.status().term();
+
+        write(certificate, "member");
+        // The leader is last, so the others' connections to it still rely on the old authority at the removal.
+        Stream.of(3, 2, 1, 0).forEach(i -> writeDuring(writers, files.get(i)::refresh));
+        write(authorities, "authority");
+        files.forEach(one -> writeDuring(writers, one::refresh));
+
+        assertThat(leader.status().term()).isEqualTo(term);
+        assertThat(logged).noneMatch(line -> line.contains(address + ": disconnected"));
+    }
+
+    /** Runs a step while writes are under way, and writes on afterwards. Throws if a write fails. */
+    private static void writeDuring(List<Proposer<String, Long>> writers, Runnable step) {
+        CompletableFuture<Boolean> done = new CompletableFuture<>();
+        var load = writers.stream().map(writer -> keepWriting(writer, done, 10)).toList();
+        step.run();
+        done.complete(true);
+        load.forEach(CompletableFuture::join);
+    }
+
+    private static CompletableFuture<Long> keepWriting(
+            Proposer<String, Long> writer, CompletableFuture<?> step, int afterwards) {
+        var write = writer.propose("+1");
+        return afterwards == 0
+                ? write
+                : write.thenCompose(result -> keepWriting(writer, step, step.isDone() ? afterwards - 1 : afterwards));
     }
 
     @Test

@@ -29,6 +29,7 @@ public final class Credentials {
 
     private volatile X509ExtendedTrustManager trust;
     private final AtomicLong withdrawals = new AtomicLong();
+    private final AtomicLong signerChanges = new AtomicLong();
     private boolean trustRefused;
     private List<String> readErrors = List.of();
     private List<String> logged = List.of();
@@ -82,9 +83,18 @@ public final class Credentials {
     synchronized X509ExtendedKeyManager keys() {
         if (!keys.equals(offeredKeys)
                 && (invalidDates(offeredKeys).isEmpty() || invalidDates(keys).isPresent())) {
+            if (!signers(keys).equals(signers(offeredKeys))) {
+                signerChanges.incrementAndGet();
+            }
             keys = offeredKeys;
         }
         return keys;
+    }
+
+    /** The certificate's signers, or the certificate itself if none is known. */
+    private List<X509Certificate> signers(X509ExtendedKeyManager manager) {
+        List<X509Certificate> path = Chains.path(Chains.presentedBy(manager, false), authorities());
+        return path.size() > 1 ? path.subList(1, path.size()) : path;
     }
 
     private Optional<String> invalidDates(X509ExtendedKeyManager manager) {
@@ -104,6 +114,10 @@ public final class Credentials {
 
     long withdrawals() {
         return withdrawals.get();
+    }
+
+    long signerChanges() {
+        return signerChanges.get();
     }
 
     Instant now() {

@@ -90,4 +90,9 @@ final class CurrentTrustManager extends X509ExtendedTrustManager implements Revo
     public long withdrawals() {
         return credentials.withdrawals();
     }
+
+    @Override
+    public long signerChanges() {
+        return credentials.signerChanges();
+    }
 }

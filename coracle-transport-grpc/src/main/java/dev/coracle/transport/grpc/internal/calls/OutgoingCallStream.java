@@ -78,6 +78,8 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> {
     }
 
     private final NetworkThreads threads;
+    private final Dialer dialer;
+    private final long generation;
     private final String address;
     private final FramedClientCall call;
     private final int maxFrameBytes;
@@ -97,6 +99,8 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> {
     /** Creates a stream, which connects in {@link #begin}. */
     OutgoingCallStream(NetworkThreads threads, Dialer dialer, String address, SocketAddress remote, int maxFrameBytes) {
         this.threads = threads;
+        this.dialer = dialer;
+        generation = dialer.generation();
         this.address = address;
         this.maxFrameBytes = CallBatcher.frameLimit(maxFrameBytes);
         call = dialer.newFramedCall(remote, address, FrameConnection.CALLS, this.maxFrameBytes, Runnable::run);
@@ -128,6 +132,9 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> {
      */
     @Nullable
     CompletableFuture<byte[]> call(byte[] request, Duration timeout) {
+        if (generation != dialer.generation()) {
+            retire();
+        }
         PendingCall pendingCall = new PendingCall(receivedFrames);
         long number = numbers.incrementAndGet();
         // Register before reading the state: a thread that changes the state checks for pending requests afterwards.

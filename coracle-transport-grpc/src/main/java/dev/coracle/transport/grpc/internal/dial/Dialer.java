@@ -85,6 +85,7 @@ public final class Dialer {
     /** The actual IP addresses of members whose host names resolve elsewhere, by configured address. */
     private final Map<String, String> redirected = new HashMap<>();
 
+    private long cachedGeneration;
     private boolean closed;
 
     public Dialer(ChannelCredentials credentials, NetworkThreads threads, int maxFrameBytes, int maxConnections) {
@@ -97,11 +98,24 @@ public final class Dialer {
     }
 
     /**
+     * Changes when the open connections may rely on an authority that is withdrawn, or soon will be. A connection from an
+     * earlier generation must get no new traffic, so that nothing is lost when either end closes it.
+     */
+    public long generation() {
+        return tls == null || tls.revocable == null ? 0 : tls.revocable.withdrawals() + tls.revocable.signerChanges();
+    }
+
+    /**
      * Returns the shared channel to an address.
      *
      * @throws IllegalArgumentException if the address is not {@code host:port}
      */
     public synchronized ManagedChannel channel(String address) {
+        if (cachedGeneration != generation()) {
+            cachedGeneration = generation();
+            byAddress.values().forEach(this::retire);
+            byAddress.clear();
+        }
         ManagedChannel cached = byAddress.get(address);
         if (cached != null) {
             return cached;

@@ -161,8 +161,22 @@ public final class StreamLink extends PeerLink {
         if (attempt == null || !attempt.accepted) {
             return;
         }
+        if (attempt.generation != dialer.generation()) {
+            replace(attempt);
+            return;
+        }
         while (!queue.isEmpty() && attempt.call.isReady()) {
             attempt.call.sendMessage(nextFrame());
+        }
+    }
+
+    /** Moves to a new connection without a backoff. Messages wait in the queue meanwhile. */
+    private void replace(Attempt attempt) {
+        finish();
+        if (attempt.framed == null) {
+            connect(attempt.target);
+        } else {
+            beginFrames(attempt.target, dialer.channel(attempt.target), attempt.framed, attempt.guess);
         }
     }
 
@@ -255,6 +269,8 @@ public final class StreamLink extends PeerLink {
         if (reply.verdict().isAccepted()) {
             markHealthy();
             attempt.call.request(1);
+            // An idle link must notice a new generation too.
+            pump();
         } else {
             onRefused(attempt, reply.verdict());
         }
@@ -314,6 +330,7 @@ public final class StreamLink extends PeerLink {
         final ManagedChannel channel;
         final ClientCall<Payload, byte[]> call;
         final Watchdog watchdog;
+        final long generation = dialer.generation();
 
         /** The remote address of a frame connection; null for gRPC. */
         final @Nullable SocketAddress framed;

@@ -27,6 +27,9 @@ import org.jspecify.annotations.Nullable;
 public final class TlsGuard extends ChannelDuplexHandler {
     private static final long CHECK_MILLIS = 1_000;
 
+    /** How long an outgoing connection may still receive replies. It gets no new requests after a withdrawal. */
+    private static final long GRACE_SECONDS = 5;
+
     /** The key exchange that the JDK names to trust managers under TLS 1.3. */
     private static final String AUTH_TYPE = "UNKNOWN";
 
@@ -34,6 +37,7 @@ public final class TlsGuard extends ChannelDuplexHandler {
     private final @Nullable RevocableTrust trust;
     private final @Nullable Consumer<Throwable> failures;
     private long checkedWithdrawals;
+    private boolean established;
     private boolean failed;
 
     /**
@@ -69,6 +73,7 @@ public final class TlsGuard extends ChannelDuplexHandler {
             } else if (!verifyPeer(context)) {
                 return;
             } else if (trust != null) {
+                established = true;
                 // A peer that only listens is never checked by a read.
                 var timer = context.executor()
                         .scheduleWithFixedDelay(
@@ -88,7 +93,7 @@ public final class TlsGuard extends ChannelDuplexHandler {
         }
     }
 
-    /** Checks the peer again after a withdrawal. Closes the connection and returns false if it is no longer trusted. */
+    /** Checks the peer again after a withdrawal. Returns false if the connection must no longer be used. */
     private boolean verifyPeer(ChannelHandlerContext context) {
         if (failed || trust == null || trust.withdrawals() == checkedWithdrawals) {
             return !failed;
@@ -108,12 +113,21 @@ public final class TlsGuard extends ChannelDuplexHandler {
             // The port accepts callers without a certificate.
         } catch (CertificateException e) {
             session.invalidate();
-            // An SSLHandshakeException would tell callers that their requests were certainly not sent.
-            exceptionCaught(context, new SSLException(e));
-            failed = true;
-            closeSocket(context, context.newPromise());
+            if (established && tls.engine().getUseClientMode()) {
+                var timer = context.executor().schedule(() -> refuse(context, e), GRACE_SECONDS, TimeUnit.SECONDS);
+                context.channel().closeFuture().addListener(done -> timer.cancel(false));
+            } else {
+                refuse(context, e);
+            }
         }
         return !failed;
+    }
+
+    private void refuse(ChannelHandlerContext context, CertificateException cause) {
+        // An SSLHandshakeException would tell callers that their requests were certainly not sent.
+        exceptionCaught(context, new SSLException(cause));
+        failed = true;
+        closeSocket(context, context.newPromise());
     }
 
     @Override
