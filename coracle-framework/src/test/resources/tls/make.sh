@@ -50,6 +50,7 @@ openssl genrsa -traditional -out pkcs1.key 2048
 issue rsa pkcs1.key authority $names
 openssl genpkey -algorithm ed25519 -out ed25519.key
 issue ed25519 ed25519.key authority $names
+openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:secp256k1 -noenc -subj /CN=curve -keyout - > secp256k1.pem
 { openssl ecparam -name prime256v1; openssl ec -in ec.key; } > sec1.key
 openssl ec -in ec.key -outform DER -out sec1.der
 openssl x509 -in member.pem -outform DER -out member.der

@@ -111,5 +111,8 @@ class TlsFilesTest {
                 .hasMessageContaining("holds no private key that can be read; it has CERTIFICATE");
         assertThatThrownBy(() -> TlsFiles.of(certificate, file("rsa", second.key()), certificate))
                 .hasMessageContaining("holds no EC key, as the certificate needs");
+        Path curve = TlsFixtures.fixture("secp256k1.pem");
+        assertThatThrownBy(() -> TlsFiles.of(curve, curve, certificate))
+                .hasMessageContainingAll("the curve secp256k1", "does not support");
     }
 }

@@ -4,10 +4,12 @@ import io.grpc.util.AdvancedTlsX509KeyManager;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
+import java.security.KeyPairGenerator;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.Signature;
 import java.security.cert.X509Certificate;
+import java.security.interfaces.ECPublicKey;
 import java.security.spec.InvalidKeySpecException;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.LinkedHashSet;
@@ -49,10 +51,23 @@ final class KeyPairs {
             }
         }
         X509Certificate first = certificates.get(0);
+        if (first.getPublicKey() instanceof ECPublicKey ec && !isSupported(ec)) {
+            throw keyFile.invalid("cannot be used: " + Chains.describe(first) + " has the curve " + ec.getParams()
+                    + ", which this JDK does not support; use P-256, P-384 or P-521");
+        }
         throw keyFile.invalid(
                 decoded
                         ? "holds a key that does not match " + Chains.describe(first)
                         : "holds no " + first.getPublicKey().getAlgorithm() + " key, as the certificate needs");
+    }
+
+    private static boolean isSupported(ECPublicKey key) {
+        try {
+            KeyPairGenerator.getInstance("EC").initialize(key.getParams());
+            return true;
+        } catch (GeneralSecurityException e) {
+            return false;
+        }
     }
 
     /** Decodes a private key; null unless it has the public key's algorithm. */
