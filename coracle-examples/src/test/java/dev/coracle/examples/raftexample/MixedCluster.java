@@ -150,13 +150,7 @@ final class MixedCluster implements AutoCloseable {
     /** Adds a member through another one: the change first, then the process. */
     Member add(Member through, Member.Kind kind) throws Exception {
         Member added = newMember();
-        assertThat(KeyValueClient.once(
-                                through.apiPort,
-                                "POST",
-                                "/" + added.id,
-                                added.peerUrl().getBytes(StandardCharsets.UTF_8))
-                        .status())
-                .isEqualTo(204);
+        change(through, "POST", added, added.peerUrl().getBytes(StandardCharsets.UTF_8));
         if (kind == Member.Kind.GO) {
             added.writeEmptyLog();
         }
@@ -167,12 +161,24 @@ final class MixedCluster implements AutoCloseable {
 
     /** Removes a member through another one, and waits for it to end as a removed one does. */
     void remove(Member through, Member removed) throws Exception {
-        assertThat(KeyValueClient.once(through.apiPort, "DELETE", "/" + removed.id, NOTHING)
-                        .status())
-                .isEqualTo(204);
+        change(through, "DELETE", removed, NOTHING);
         await(removed + " to end because it was removed", () -> removed.status() != null);
         assertThat(removed.status()).as("status of " + removed).isZero();
         assertThat(removed.output()).contains("I've been removed from the cluster! Shutting down.");
+    }
+
+    /**
+     * Asks for a change of members. A forwarded change is dropped without a reply by a member that has just lost leadership,
+     * and by a Go leader that has not applied its predecessor's entries. A write before it rules out both; an election at the
+     * wrong moment is answered with 503 or 504.
+     */
+    private void change(Member through, String method, Member changed, byte[] body) throws Exception {
+        await(method + " of " + changed + " through " + through, () -> {
+            writeOne(through, through);
+            KeyValueClient.Answer answer = KeyValueClient.once(through.apiPort, method, "/" + changed.id, body);
+            assertThat(answer.status()).as(answer.body()).isIn(204, 503, 504);
+            return answer.status() == 204;
+        });
     }
 
     // ---- writing and reading
