@@ -32,9 +32,18 @@ public interface Codec<T extends @Nullable Object> {
      */
     T decode(byte[] bytes);
 
+    /**
+     * A codec that expects its own bytes alone, without the wrapping of {@link #nullable}. If the members' results are wrapped,
+     * a {@link RaftClient} with such a codec unwraps them. Any other codec of the application gets the bytes as they are, since
+     * it may unwrap them itself.
+     *
+     * @param <T> the values
+     */
+    interface Plain<T> extends Codec<T> {}
+
     /** Texts, as UTF-8. Unpaired surrogates and bytes that are no UTF-8 are refused. */
     static Codec<String> utf8() {
-        return new PlainCodec<>() {
+        return new Plain<>() {
             @Override
             public byte[] encode(String value) {
                 try {
@@ -64,7 +73,7 @@ public interface Codec<T extends @Nullable Object> {
 
     /** Numbers of 64 bits, as eight bytes with the highest first. */
     static Codec<Long> int64() {
-        return new PlainCodec<>() {
+        return new Plain<>() {
             @Override
             public byte[] encode(Long value) {
                 return ByteBuffer.allocate(Long.BYTES).putLong(value).array();
@@ -82,7 +91,7 @@ public interface Codec<T extends @Nullable Object> {
 
     /** Bytes as they are, copied each way. */
     static Codec<byte[]> bytes() {
-        return new PlainCodec<>() {
+        return new Plain<>() {
             @Override
             public byte[] encode(byte[] value) {
                 return value.clone();
@@ -145,7 +154,7 @@ public interface Codec<T extends @Nullable Object> {
 
     /** Numbers of 32 bits, as four bytes with the highest first. */
     static Codec<Integer> int32() {
-        return PlainCodec.of(
+        return new PlainCodec<>(
                 value -> ByteBuffer.allocate(Integer.BYTES).putInt(value).array(), bytes -> {
                     if (bytes.length != Integer.BYTES) {
                         throw new IllegalArgumentException(
@@ -158,7 +167,7 @@ public interface Codec<T extends @Nullable Object> {
     /** The constants of an enum, as their names in UTF-8: the order of the constants may change, a name must not. */
     static <E extends Enum<E>> Codec<E> enums(Class<E> type) {
         EnumType constants = new EnumType(type);
-        return PlainCodec.of(
+        return new PlainCodec<>(
                 constant -> utf8().encode(constant.name()),
                 bytes -> type.cast(constants.constant(utf8().decode(bytes))));
     }

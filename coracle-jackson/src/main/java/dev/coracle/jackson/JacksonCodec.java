@@ -46,7 +46,7 @@ import java.util.Objects;
  *
  * @param <T> the values
  */
-public final class JacksonCodec<T> implements Codec<T> {
+public final class JacksonCodec<T> implements Codec.Plain<T> {
     private final JavaType type;
     private final ObjectWriter writer;
     private final ObjectReader reader;

@@ -11,7 +11,11 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.dataformat.cbor.databind.CBORMapper;
 import dev.coracle.Codec;
+import dev.coracle.Raft;
+import dev.coracle.RaftClient;
+import dev.coracle.ValueStateMachine;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -50,6 +54,23 @@ class JacksonCodecTest {
         assertThat(JacksonCodec.of(JSON, Line.class).encode(new Line("nut", 2)))
                 .asString()
                 .isEqualTo("{\"item\":\"nut\",\"count\":2}");
+    }
+
+    @Test
+    void aClientUnwrapsTheResultsOfNullableMembers() throws Exception {
+        Codec<Line> lines = JacksonCodec.of(JSON, Line.class);
+        var echo = new ValueStateMachine<Line, Line, Long>(
+                0L, Codec.int64(), (state, line) -> new ValueStateMachine.Next<>(state, line));
+        try (var member = Raft.builder(echo, lines, Codec.nullable(lines))
+                        .raftAddress("127.0.0.1:0")
+                        .inMemory()
+                        .start();
+                RaftClient<Line, Line> client = RaftClient.builder(lines, lines)
+                        .addresses(member.raftAddress())
+                        .requestTimeout(Duration.ofSeconds(60))
+                        .open()) {
+            assertThat(client.propose(new Line("nut", 2)).join()).isEqualTo(new Line("nut", 2));
+        }
     }
 
     @Test

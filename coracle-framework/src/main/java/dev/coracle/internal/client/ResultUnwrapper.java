@@ -1,8 +1,6 @@
 package dev.coracle.internal.client;
 
 import dev.coracle.Codec;
-import dev.coracle.internal.records.PlainCodec;
-import dev.coracle.internal.records.RecordCodec;
 import org.jspecify.annotations.Nullable;
 
 /** A client's result codec that removes the wrapping of {@link Codec#nullable} if the members announce it. */
@@ -20,9 +18,7 @@ public final class ResultUnwrapper<R extends @Nullable Object> implements Codec<
 
     /** Adapts only the codecs that are known not to unwrap. An application's codec may do that itself. */
     public static <R extends @Nullable Object> Codec<R> around(Codec<R> results, ClusterBinding cluster) {
-        return results instanceof PlainCodec || results instanceof RecordCodec
-                ? new ResultUnwrapper<>(results, cluster)
-                : results;
+        return results instanceof Codec.Plain ? new ResultUnwrapper<>(results, cluster) : results;
     }
 
     @Override

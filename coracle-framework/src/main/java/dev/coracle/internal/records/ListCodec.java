@@ -6,7 +6,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The implementation of {@link Codec#list}. */
-public final class ListCodec<T extends @Nullable Object> implements PlainCodec<List<T>> {
+public final class ListCodec<T extends @Nullable Object> implements Codec.Plain<List<T>> {
     private final Codec<T> element;
 
     /** The same codec, reporting every decoding failure as an {@link IllegalArgumentException}. */

@@ -43,7 +43,7 @@ import java.util.Objects;
  *
  * <p>A leading 0 is reserved for a future format: the top-level value is never {@code null}.
  */
-public final class RecordCodec<T> implements Codec<T> {
+public final class RecordCodec<T> implements Codec.Plain<T> {
     private final Class<T> type;
     private final ValueType values;
 
