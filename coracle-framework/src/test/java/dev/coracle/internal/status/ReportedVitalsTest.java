@@ -32,6 +32,14 @@ class ReportedVitalsTest {
     }
 
     @Test
+    void areFollowedByTheVersions() throws Exception {
+        String reply = OLDER + VITALS + "0000000300000007";
+        MemberReport report = report(1, reply);
+        assertThat(List.of(report.level(), report.applicationVersion())).containsExactly(3, 7);
+        assertThat(HexFormat.of().formatHex(StatusCall.encode(report))).isEqualTo(reply);
+    }
+
+    @Test
     void revealAMemberThatOnlyTheLeaderMisses() throws Exception {
         List<MemberReport> reports = List.of(report(1, OLDER + VITALS), report(2, OLDER), report(3, OLDER));
         assertThat(MemberReport.problems(reports)).anyMatch(problem -> problem.startsWith("node 3 runs, but"));

@@ -1,0 +1,89 @@
+package dev.coracle.internal.version;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.coracle.Caller;
+import dev.coracle.Member;
+import dev.coracle.World;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.request.TaskCodec;
+import dev.coracle.internal.rpc.ClusterIdentity;
+import dev.coracle.internal.rpc.MemberList;
+import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.settings.Version;
+import dev.coracle.node.FileDisk;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The bytes and names by which members state what they can read. Every later version must keep them. */
+class VersionFormatsTest {
+    private static final HexFormat HEX = HexFormat.of();
+    private static final Version VERSION = new Version(3, 7);
+
+    @Test
+    void theCallThatAsksForAVersion() {
+        String reply = "0000000300000007" + "0000000178";
+        Caller node = new Caller() {
+            @Override
+            public CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout) {
+                assertThat(kind).isEqualTo(50);
+                assertThat(HEX.formatHex(request)).isEqualTo("0000000000000002" + "0000000300000007");
+                return CompletableFuture.completedFuture(HEX.parseHex(reply));
+            }
+
+            @Override
+            public void close() {}
+        };
+        World.Worker idle = new World.Worker() {
+            @Override
+            public void execute(Runnable task) {}
+
+            @Override
+            public void schedule(Runnable task, long delayNanos) {}
+
+            @Override
+            public void close() {}
+        };
+        VersionCall call = new VersionCall(node, new RequestTimer(idle), new Timing(() -> 0, 1, 10, 50));
+        VersionCall.Answer answer = new VersionCall.Answer(VERSION, "x");
+        assertThat(call.ask(2, "host:1", VERSION)).isCompletedWithValue(answer);
+        assertThat(HEX.formatHex(answer.encode())).isEqualTo(reply);
+    }
+
+    @Test
+    void theCallThatRequiresAVersion() throws Exception {
+        byte[] request = HEX.parseHex("00" + "0000000000000009" + "0000000300000007");
+        RequireVersionTask task = new RequireVersionTask(VERSION, null);
+        assertThat(task.kind()).isEqualTo(51);
+        assertThat(TaskCodec.request(task, false, 9)).isEqualTo(request);
+        ByteReader in = new ByteReader(request);
+        assertThat(TaskCodec.Head.read(in)).isEqualTo(new TaskCodec.Head(false, 9));
+        assertThat(RequireVersionTask.read(in, null)).isEqualTo(task);
+    }
+
+    @Test
+    void theEndOfTheMemberList() {
+        MemberList list = new MemberList(0, List.<Member>of(), new ClusterIdentity(0x77, "x"), true);
+        assertThat(HEX.formatHex(list.encode()))
+                .isEqualTo("0000000000000000" + "00000000" + "0000000000000077" + "0000000178" + "01");
+    }
+
+    @Test
+    void theFileThatNamesMembersOfTheFirstLevel(@TempDir Path path) throws Exception {
+        Files.createFile(path.resolve("level-1.2,1f"));
+        try (DataDirectory directory = DataDirectory.open(new FileDisk(), path)) {
+            assertThat(directory.firstLevelMembers()).containsExactly(2L, 31L);
+            directory.setFirstLevelMembers(List.of(3L, 31L));
+        }
+        assertThat(path.resolve("level-1.3,1f")).isEmptyFile();
+        assertThat(path.resolve("level-1.2,1f")).doesNotExist();
+    }
+}
