@@ -99,6 +99,9 @@ public final class AgentRunner implements AutoCloseable {
         AgentRunner runner = new AgentRunner(name, agent, clock, maxSleepNanos, onError);
         agent.onWork(runner::wake);
         agent.onHelp(runner::help);
+        if (agent instanceof Applier applier) {
+            applier.onRealThread();
+        }
         runner.thread.start();
         return runner;
     }

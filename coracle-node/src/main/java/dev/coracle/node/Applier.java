@@ -1,5 +1,6 @@
 package dev.coracle.node;
 
+import dev.coracle.node.transport.Burst;
 import dev.coracle.raft.Check;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.Entry;
@@ -31,6 +32,9 @@ final class Applier extends ApplicationAgent {
     private final Runnable wakeLoop;
     private final ApplierActivity activity = new ApplierActivity();
 
+    /** Bursts need real time, so a simulation has none. */
+    private boolean hasRealThread;
+
     private long appliedIndex;
     private long appliedTerm;
     private ConfState configuration;
@@ -53,6 +57,11 @@ final class Applier extends ApplicationAgent {
         this.work = work;
         this.finished = finished;
         this.wakeLoop = wakeLoop;
+    }
+
+    /** Called before a thread of its own begins to run this agent. */
+    void onRealThread() {
+        hasRealThread = true;
     }
 
     ApplierActivity activity() {
@@ -87,18 +96,26 @@ final class Applier extends ApplicationAgent {
         // What the state machine did before may have left an interrupt.
         Thread.interrupted();
         if (next instanceof ApplyWork.Entries entries) {
-            apply(entries);
+            inBurst(entries.requests == null ? 0 : entries.requests.length, () -> apply(entries));
         } else if (next instanceof ApplyWork.Reads reads) {
-            for (Request.Read read : reads.reads()) {
-                begin(ApplierActivity.Step.READ, appliedIndex);
-                read.done(appliedIndex);
-            }
+            inBurst(reads.reads().size(), () -> read(reads.reads()));
         } else if (next instanceof ApplyWork.Restore restore) {
             begin(ApplierActivity.Step.RESTORE, restore.snapshot().index());
             restore(restore.snapshot());
         } else if (next instanceof ApplyWork.Pin pin) {
             begin(ApplierActivity.Step.PIN, appliedIndex);
             pin(pin);
+        }
+    }
+
+    private void inBurst(int replies, Runnable work) {
+        Burst.run(hasRealThread ? replies : 0, work);
+    }
+
+    private void read(List<Request.Read> reads) {
+        for (Request.Read read : reads) {
+            begin(ApplierActivity.Step.READ, appliedIndex);
+            read.done(appliedIndex);
         }
     }
 

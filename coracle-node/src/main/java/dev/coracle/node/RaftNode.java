@@ -1,5 +1,6 @@
 package dev.coracle.node;
 
+import dev.coracle.node.transport.Burst;
 import dev.coracle.raft.Check;
 import dev.coracle.raft.ConfChange;
 import dev.coracle.raft.ConfChangeCodec;
@@ -40,6 +41,7 @@ public final class RaftNode implements AutoCloseable {
     private final SnapshotWriter snapshotWriter;
     private final EntryReader entryReader;
     private final Agent housekeeping;
+    private final Runnable helpLoop = this::helpLoop;
 
     /**
      * Recovers a node from its log; the state machine is restored in the first turn of its agent.
@@ -367,7 +369,10 @@ public final class RaftNode implements AutoCloseable {
 
     private void submit(Request<?> request) {
         requests.submit(request);
-        loop.wake();
+        // At the end of a burst the thread holds no lock of the application, so it may run the loop.
+        if (!Burst.defer(helpLoop)) {
+            loop.wake();
+        }
     }
 
     /** What the node knew of itself at the end of the loop's last turn. Any thread may call, often. */

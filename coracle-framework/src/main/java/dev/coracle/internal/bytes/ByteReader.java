@@ -35,7 +35,9 @@ public final class ByteReader {
 
     public boolean bool(String field) throws MalformedException {
         int value = int8(field);
-        require(value <= 1, field, value + " must be 0 or 1");
+        if (value > 1) {
+            throw new MalformedException(field, value + " must be 0 or 1");
+        }
         return value == 1;
     }
 

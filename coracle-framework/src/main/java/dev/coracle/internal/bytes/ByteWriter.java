@@ -7,7 +7,7 @@ import java.util.Collection;
 /** Writes the framework's encodings: fixed-width big-endian numbers, and length-prefixed strings and bytes. */
 public final class ByteWriter {
     // Not a ByteArrayOutputStream, which takes a lock for each byte.
-    private byte[] buffer = new byte[32];
+    private byte[] buffer = new byte[16];
     private int length;
 
     public ByteWriter int8(int value) {
@@ -51,8 +51,9 @@ public final class ByteWriter {
         return this;
     }
 
+    /** The bytes so far. A full buffer needs no copy, since any further write replaces it. */
     public byte[] toByteArray() {
-        return Arrays.copyOf(buffer, length);
+        return length == buffer.length ? buffer : Arrays.copyOf(buffer, length);
     }
 
     private void reserve(int more) {

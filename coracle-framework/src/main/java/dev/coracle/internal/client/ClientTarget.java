@@ -13,8 +13,12 @@ import dev.coracle.internal.rpc.StaggeredCalls;
 import dev.coracle.node.Failure;
 import dev.coracle.transport.grpc.CallException;
 import java.time.Duration;
+import java.util.Collection;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The member to which a client sends its requests: the leader, or a member that relays to it. Tracks pending calls, and
@@ -36,7 +40,21 @@ final class ClientTarget {
     private static final Duration PING_TIMEOUT = Duration.ofSeconds(2);
 
     /** A pending call, which may be retried once the member has been silent for {@code retryAfterNanos}. */
-    private record Call(Attempt<?> attempt, CompletableFuture<byte[]> abandoned, long retryAfterNanos) {}
+    private static final class Call {
+        final Attempt<?> attempt;
+        final long retryAfterNanos;
+
+        /** Null until the request is handed to the network. */
+        volatile @Nullable CompletableFuture<byte[]> sent;
+
+        /** Set before {@link #sent} is read, and read after that is set, so that one side cancels the request. */
+        volatile boolean abandoned;
+
+        Call(Attempt<?> attempt, long retryAfterNanos) {
+            this.attempt = attempt;
+            this.retryAfterNanos = retryAfterNanos;
+        }
+    }
 
     private final MembersReply found;
     private final boolean relays;
@@ -44,7 +62,7 @@ final class ClientTarget {
     private final Caller caller;
 
     /** By attempt number. The thread that removes a call reports its outcome to the attempt. */
-    private final ConcurrentSkipListMap<Long, Call> pending = new ConcurrentSkipListMap<>();
+    private final Map<Long, Call> pending = new ConcurrentHashMap<>();
 
     /** Written before {@link #pending} is read, and read after a call is added there, so no call goes unwatched. */
     private volatile boolean retired;
@@ -91,7 +109,7 @@ final class ClientTarget {
 
     /** Sends the attempt's request once. Any thread may call. */
     void send(Attempt<?> attempt, long tryNanos) {
-        Call call = new Call(attempt, new CompletableFuture<>(), tryNanos);
+        Call call = new Call(attempt, tryNanos);
         pending.put(attempt.number(), call);
         if (retired) {
             fail(call, Replies.failure(Failure.Kind.NO_LEADER, found.address() + ": it no longer leads"));
@@ -103,8 +121,11 @@ final class ClientTarget {
         byte[] request = TaskCodec.request(task, relays, Attempt.forwardedTimeout(leftNanos));
         CompletableFuture<byte[]> sent = Calls.send(
                 caller, found.clusterId(), found.address(), task.kind(), request, Duration.ofNanos(leftNanos));
-        var unused = call.abandoned.whenComplete((reply, error) -> sent.cancel(false));
-        unused = sent.whenComplete((reply, error) -> {
+        call.sent = sent;
+        if (call.abandoned) {
+            sent.cancel(false);
+        }
+        var unused = sent.whenComplete((reply, error) -> {
             if (!pending.remove(attempt.number(), call)) {
                 return;
             }
@@ -123,7 +144,7 @@ final class ClientTarget {
 
     private void recordFailure(Attempt<?> attempt, byte[] reply) {
         try {
-            Failure failure = TaskCodec.isNullResult(reply) ? null : TaskCodec.readFailure(new ByteReader(reply));
+            Failure failure = TaskCodec.isSuccess(reply) ? null : TaskCodec.readFailure(new ByteReader(reply));
             if (failure != null) {
                 recordFailure(attempt, failure);
             }
@@ -144,7 +165,11 @@ final class ClientTarget {
 
     private void fail(Call call, Failure failure) {
         if (pending.remove(call.attempt.number(), call)) {
-            call.abandoned.cancel(false);
+            call.abandoned = true;
+            CompletableFuture<byte[]> sent = call.sent;
+            if (sent != null) {
+                sent.cancel(false);
+            }
             recordFailure(call.attempt, failure);
             call.attempt.failed(failure);
         }
@@ -155,7 +180,11 @@ final class ClientTarget {
         retire();
         Failure failure = new Failure(
                 Failure.Kind.UNKNOWN, found.list().leader(), "the client was closed before the reply arrived");
-        pending.values().forEach(call -> fail(call, failure));
+        oldestFirst().forEach(call -> fail(call, failure));
+    }
+
+    private Collection<Call> oldestFirst() {
+        return new TreeMap<>(pending).values();
     }
 
     /** Records that the member has replied. Called on the worker. */
@@ -206,7 +235,7 @@ final class ClientTarget {
 
     private void retryStalledCalls(long silentNanos) {
         boolean replaced = route.hasOtherLeaderThan(this);
-        for (Call call : pending.values()) {
+        for (Call call : oldestFirst()) {
             boolean retryDue = replaced || silentNanos >= call.retryAfterNanos;
             if (retryDue && call.attempt.task().isIdempotent()) {
                 fail(

@@ -2,6 +2,7 @@ package dev.coracle.internal.future;
 
 import dev.coracle.World;
 import dev.coracle.internal.application.ApplicationCode;
+import dev.coracle.node.transport.Burst;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -26,6 +27,7 @@ public final class CallbackDispatcher implements Executor {
     private final Executor worldExecutor;
     private final @Nullable Executor application;
     private final Runnable drain = this::drain;
+    private final Runnable startDrain = this::startDrain;
 
     /** The top of the linked stack of pending promises; null once a task has drained it. */
     private final AtomicReference<@Nullable Promise<?>> newest = new AtomicReference<>();
@@ -73,11 +75,15 @@ public final class CallbackDispatcher implements Executor {
             previous = newest.get();
             promise.previous = previous;
         } while (!newest.compareAndSet(previous, promise));
-        if (previous == null || stranded) {
-            stranded = false;
-            if (!start(drain)) {
-                stranded = true;
-            }
+        if ((previous == null || stranded) && !Burst.defer(startDrain)) {
+            startDrain();
+        }
+    }
+
+    private void startDrain() {
+        stranded = false;
+        if (!start(drain)) {
+            stranded = true;
         }
     }
 

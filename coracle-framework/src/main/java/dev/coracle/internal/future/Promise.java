@@ -1,5 +1,6 @@
 package dev.coracle.internal.future;
 
+import dev.coracle.node.transport.Burst;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.Objects;
@@ -103,7 +104,9 @@ public class Promise<T extends @Nullable Object> extends CompletableFuture<T> {
             latch.countDown();
         }
         Thread first = waiter;
-        LockSupport.unpark(first);
+        if (first != null && !Burst.defer(() -> LockSupport.unpark(first))) {
+            LockSupport.unpark(first);
+        }
         return first != null;
     }
 

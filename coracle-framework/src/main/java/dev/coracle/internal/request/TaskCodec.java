@@ -63,7 +63,9 @@ public final class TaskCodec {
     public record Head(boolean relayed, long leftNanos) {
         public static Head read(ByteReader in) throws MalformedException {
             Head head = new Head(in.bool("relayed"), in.int64("leftNanos"));
-            ByteReader.require(head.leftNanos > 0, "leftNanos", head.leftNanos + " must be greater than 0");
+            if (head.leftNanos <= 0) {
+                throw new MalformedException("leftNanos", head.leftNanos + " must be greater than 0");
+            }
             return head;
         }
     }
@@ -141,8 +143,13 @@ public final class TaskCodec {
         return new Response<>(failure, null, rest.length > 0 && rest[0] == REFUSED_BY_LOG);
     }
 
+    /** Whether a reply has a result, which may be null. */
+    public static boolean isSuccess(byte[] reply) {
+        return (reply.length > 0 && reply[0] == 1) || isNullResult(reply);
+    }
+
     /** Whether a reply that is encoded as a failure represents a null result. */
-    public static boolean isNullResult(byte[] reply) {
+    private static boolean isNullResult(byte[] reply) {
         return reply.length > 1 && reply[0] == 0 && Byte.toUnsignedInt(reply[1]) == NULL_RESULT;
     }
 

@@ -113,8 +113,9 @@ public sealed interface Envelope {
             SessionId session = new SessionId(in.int64("session"), in.int64("nonce"));
             long sequence = in.int64("sequence");
             long lowest = in.int64("lowest");
-            ByteReader.require(
-                    lowest >= 1 && lowest <= sequence, "lowest", lowest + " must be from 1 to sequence " + sequence);
+            if (lowest < 1 || lowest > sequence) {
+                throw new MalformedException("lowest", lowest + " must be from 1 to sequence " + sequence);
+            }
             return new InSession(session, sequence, lowest, in.rest());
         }
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.coracle.contracts.MemorySnapshotStore;
 import dev.coracle.contracts.Mutations;
 import dev.coracle.contracts.RecordingInbound;
+import dev.coracle.node.transport.Burst;
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.raft.Bytes;
 import dev.coracle.transport.grpc.internal.frames.FrameConnection;
@@ -38,14 +39,17 @@ class FramedCallsTest {
     private static final int ANSWER_TOO_MUCH = 4;
     private static final int ANSWER_MUCH = 5;
     private static final int FORGET = 6;
+    private static final int BLOCK = 7;
     private static final int MAX_FRAME_BYTES = 128 << 10;
     private static final int MAX_CALLS = 500;
 
     private final List<AutoCloseable> opened = new ArrayList<>();
     private final BlockingQueue<CallHandler.Responder> waiting = new LinkedBlockingQueue<>();
+    private final CompletableFuture<byte[]> unblocked = new CompletableFuture<>();
 
     @AfterEach
     void closeAll() throws Exception {
+        unblocked.complete(new byte[0]);
         for (AutoCloseable one : opened) {
             one.close();
         }
@@ -59,6 +63,7 @@ class FramedCallsTest {
             case THROW -> throw new IllegalStateException("thrown on purpose by a test");
             case ANSWER_TOO_MUCH -> responder.answer(new byte[MAX_FRAME_BYTES]);
             case ANSWER_MUCH -> responder.answer(new byte[MAX_FRAME_BYTES * 3 / 4]);
+            case BLOCK -> responder.answer(unblocked.join());
             default -> {}
         }
     }
@@ -192,6 +197,51 @@ class FramedCallsTest {
         untilFramed(client, address);
         RecordingInbound.next(waiting).answer(bytes("y"));
         assertThat(other.get()).as("what was under way on the old connection").isEqualTo(bytes("y"));
+    }
+
+    @Test
+    void requestsOnOneConnectionEndEachAtItsOwnDeadline() throws Exception {
+        String address = node("127.0.0.1:0").boundAddress();
+        GrpcClient client = client(address);
+        CompletableFuture<byte[]> patient = client.call(address, WAIT, bytes("x"), Duration.ofNanos(Long.MAX_VALUE));
+        List<CompletableFuture<byte[]>> hasty = new ArrayList<>();
+        for (int millis : new int[] {1_100, 40, 0, 41, 200}) {
+            hasty.add(client.call(address, FORGET, bytes("x"), Duration.ofMillis(millis)));
+        }
+        for (CompletableFuture<byte[]> call : hasty) {
+            assertFails(call, CallException.Kind.DEADLINE, ": no answer in time");
+        }
+        RecordingInbound.next(waiting).answer(bytes("y"));
+        assertThat(patient.get()).isEqualTo(bytes("y"));
+    }
+
+    @Test
+    void aCancelledRequestFreesItsPlace() throws Exception {
+        String address = node("127.0.0.1:0").boundAddress();
+        GrpcTransport caller = GrpcTransport.bind(GrpcTransportTest.config(1, "127.0.0.1:0", new MemorySnapshotStore())
+                .maxCalls(2)
+                .build());
+        opened.add(caller);
+        untilFramed(caller.client(), address);
+        for (int i = 0; i < 10; i++) {
+            assertThat(caller.call(address, FORGET, bytes("x"), LONG).cancel(false))
+                    .isTrue();
+        }
+        assertThat(caller.call(address, ECHO, bytes("x"), LONG).get()).isEqualTo(bytes("x"));
+    }
+
+    @Test
+    void aHandlerThatBlocksDoesNotHoldBackTheRepliesBeforeItInItsFrame() throws Exception {
+        String address = node("127.0.0.1:0").boundAddress();
+        GrpcClient client = client(address);
+        List<CompletableFuture<byte[]>> calls = new ArrayList<>();
+        Burst.run(2, () -> {
+            calls.add(client.call(address, ECHO, bytes("x"), LONG));
+            calls.add(client.call(address, BLOCK, bytes("y"), LONG));
+        });
+        assertThat(calls.get(0).get()).isEqualTo(bytes("x"));
+        unblocked.complete(bytes("z"));
+        assertThat(calls.get(1).get()).isEqualTo(bytes("z"));
     }
 
     @Test

@@ -1,5 +1,6 @@
 package dev.coracle.transport.grpc.internal.calls;
 
+import dev.coracle.node.transport.Burst;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
 import java.util.ArrayList;
 import java.util.List;
@@ -7,6 +8,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
@@ -17,6 +19,8 @@ public final class CallBatcher {
     private final BooleanSupplier isReady;
     private final Consumer<List<CallPart>> frames;
     private final Queue<CallPart> queue = new ConcurrentLinkedQueue<>();
+    private final AtomicLong queuedBytes = new AtomicLong();
+    private final Runnable flush = this::flush;
 
     /** Whether a thread is sending or has been scheduled to send. */
     private final AtomicBoolean sending = new AtomicBoolean();
@@ -38,15 +42,26 @@ public final class CallBatcher {
     }
 
     /**
-     * Queues a part for sending.
+     * Queues a part for sending. Within a {@link Burst}, the calling thread sends it at the end.
      *
      * @param alone true if no other part is expected soon; the calling thread then sends it, which saves a wake-up
      */
     void send(CallPart part, boolean alone) {
         queue.add(part);
-        if (!alone) {
+        queuedBytes.addAndGet(part.maxBytes());
+        if (Burst.defer(flush)) {
+            return;
+        }
+        if (alone) {
+            flush();
+        } else {
             resume();
-        } else if (sending.compareAndSet(false, true)) {
+        }
+    }
+
+    /** Sends one frame on this thread, unless another one is sending. */
+    private void flush() {
+        if (sending.compareAndSet(false, true)) {
             if (isReady.getAsBoolean()) {
                 sendFrame();
             }
@@ -61,16 +76,30 @@ public final class CallBatcher {
 
     /** Schedules the sending of queued parts if the connection is writable. */
     void resume() {
-        if (!queue.isEmpty() && isReady.getAsBoolean() && sending.compareAndSet(false, true)) {
+        if (!sending.get() && !queue.isEmpty() && isReady.getAsBoolean() && sending.compareAndSet(false, true)) {
             executor.execute(this::drain);
         }
     }
 
     private void drain() {
+        awaitFullFrame();
         while (!queue.isEmpty() && isReady.getAsBoolean()) {
             sendFrame();
         }
         finishSending();
+    }
+
+    /**
+     * Yields for as long as parts keep coming. A thread that was woken for the first part often displaces the one that is
+     * about to queue the others, and would send each in a frame of its own.
+     */
+    @SuppressWarnings("ThreadPriorityCheck") // Only the size of the frame depends on the scheduler.
+    private void awaitFullFrame() {
+        long seen = 0;
+        for (long bytes = queuedBytes.get(); bytes > seen && bytes < CallPart.FRAME_BYTES; bytes = queuedBytes.get()) {
+            seen = bytes;
+            Thread.yield();
+        }
     }
 
     /** Checks again, because parts may have been queued, or the connection become writable, during the send. */
@@ -90,6 +119,7 @@ public final class CallBatcher {
             queue.remove();
         }
         if (!frame.isEmpty()) {
+            queuedBytes.addAndGet(-bytes);
             frames.accept(frame);
         }
     }

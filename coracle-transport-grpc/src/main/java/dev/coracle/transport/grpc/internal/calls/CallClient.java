@@ -78,13 +78,7 @@ public final class CallClient {
         if (refusal != null) {
             return CompletableFuture.failedFuture(refusal);
         }
-        CompletableFuture<byte[]> future = frames.call(request, timeout);
-        if (future == null) {
-            pendingCalls.decrementAndGet();
-        } else {
-            var unused = future.whenComplete((reply, error) -> pendingCalls.decrementAndGet());
-        }
-        return future;
+        return frames.call(request, timeout);
     }
 
     /** Counts a request as pending and returns null, or returns the reason for refusing it. */
@@ -109,8 +103,13 @@ public final class CallClient {
         streams.values().removeIf(OutgoingCallStream::isReplaceable);
         boolean wanted = !streams.containsKey(address) && streams.size() < MAX_CONNECTIONS;
         if (wanted && !closed && dialer.supportsFrames()) {
-            OutgoingCallStream stream =
-                    new OutgoingCallStream(threads, dialer, address, remote, maxRequestBytes + Batch.OVERHEAD_BYTES);
+            OutgoingCallStream stream = new OutgoingCallStream(
+                    threads,
+                    dialer,
+                    address,
+                    remote,
+                    maxRequestBytes + Batch.OVERHEAD_BYTES,
+                    pendingCalls::decrementAndGet);
             streams.put(address, stream);
             stream.begin();
         }

@@ -1,7 +1,7 @@
 package dev.coracle.transport.grpc.internal.calls;
 
-import com.google.protobuf.CodedOutputStream;
 import dev.coracle.codec.CodecException;
+import dev.coracle.node.transport.Burst;
 import dev.coracle.transport.grpc.Connection;
 import dev.coracle.transport.grpc.internal.port.AcceptedConnection;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
@@ -12,8 +12,6 @@ import dev.coracle.transport.grpc.internal.wire.Payload;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -87,7 +85,7 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> {
             return;
         }
         if (callerFrameLimit > 0) {
-            threads.handlers.execute(() -> dispatch(parts));
+            threads.handlers.execute(() -> Burst.run(parts.size(), () -> dispatch(parts)));
         } else if (parts.size() == 1 && parts.get(0).number() > 0) {
             callerFrameLimit = parts.get(0).number();
             call.sendMessage(Payload.EMPTY);
@@ -134,23 +132,14 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> {
 
     private void reply(long number, Status status, @Nullable Payload response, boolean refused, Runnable release) {
         boolean last = pending.decrementAndGet() == 0;
-        CallPart reply = CallPart.reply(number, status, refused, response == null ? null : bytes(response), release);
+        CallPart reply =
+                CallPart.reply(number, status, refused, response == null ? null : response.toByteArray(), release);
         if (reply.maxBytes() > callerFrameLimit) {
             Status tooLong = Status.UNKNOWN.withDescription("the reply of " + reply.payload().length
                     + " bytes exceeds the caller's limit of " + callerFrameLimit);
             reply = CallPart.reply(number, tooLong, false, null, release);
         }
         replies.send(reply, last);
-    }
-
-    private static byte[] bytes(Payload payload) {
-        byte[] bytes = new byte[payload.size()];
-        try {
-            payload.writeTo(CodedOutputStream.newInstance(bytes));
-            return bytes;
-        } catch (IOException e) {
-            throw new UncheckedIOException("a payload differs from its declared size", e);
-        }
     }
 
     @Override

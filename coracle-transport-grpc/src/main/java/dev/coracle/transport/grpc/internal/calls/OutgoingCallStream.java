@@ -1,6 +1,7 @@
 package dev.coracle.transport.grpc.internal.calls;
 
 import dev.coracle.codec.CodecException;
+import dev.coracle.node.transport.Burst;
 import dev.coracle.transport.grpc.CallException;
 import dev.coracle.transport.grpc.internal.dial.Dialer;
 import dev.coracle.transport.grpc.internal.frames.FrameConnection;
@@ -17,13 +18,8 @@ import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,38 +31,6 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> {
     private static final long RETRY_SECONDS = 10;
 
     private static final Duration MAX_IDLE = Duration.ofMinutes(1);
-
-    /**
-     * A request that waits for its reply. Sending it races with failing it: either it is sent, or the caller learns
-     * that it was not sent, never both.
-     */
-    private static final class PendingCall {
-        private enum Delivery {
-            SENT,
-            WITHDRAWN
-        }
-
-        final CompletableFuture<byte[]> future = new CompletableFuture<>();
-
-        /** The number of frames received before the request was made. */
-        final long framesBefore;
-
-        private final AtomicReference<@Nullable Delivery> delivery = new AtomicReference<>();
-
-        PendingCall(long framesBefore) {
-            this.framesBefore = framesBefore;
-        }
-
-        /** Called before the request is written. Returns false if it must no longer be sent. */
-        boolean maybeMarkSent() {
-            return !future.isDone() && delivery.compareAndSet(null, Delivery.SENT);
-        }
-
-        /** Called before a failure is reported. Withdraws the request unless it has already been sent. */
-        boolean mayHaveArrived() {
-            return !delivery.compareAndSet(null, Delivery.WITHDRAWN) && delivery.get() == Delivery.SENT;
-        }
-    }
 
     /** The life cycle, in order. Only {@code OPEN} accepts new requests. */
     private enum State {
@@ -84,20 +48,32 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> {
     private final FramedClientCall call;
     private final int maxFrameBytes;
     private final CallBatcher requests;
-    private final Map<Long, PendingCall> pending = new ConcurrentHashMap<>();
-    private final AtomicLong numbers = new AtomicLong();
+    private final PendingCalls pending;
     private volatile State state = State.OPENING;
 
     /** Lets a timeout distinguish a slow request from a silent connection. */
     private volatile long receivedFrames;
+
+    /** Whether the last frame had several replies, whose callers are likely to come back together. */
+    private volatile boolean batched;
 
     /** Whether a new stream may replace this one. */
     private volatile boolean replaceable;
 
     private final Watchdog idle;
 
-    /** Creates a stream, which connects in {@link #begin}. */
-    OutgoingCallStream(NetworkThreads threads, Dialer dialer, String address, SocketAddress remote, int maxFrameBytes) {
+    /**
+     * Creates a stream, which connects in {@link #begin}.
+     *
+     * @param onCallEnded runs once for each {@link #call}, also for one that is not accepted
+     */
+    OutgoingCallStream(
+            NetworkThreads threads,
+            Dialer dialer,
+            String address,
+            SocketAddress remote,
+            int maxFrameBytes,
+            Runnable onCallEnded) {
         this.threads = threads;
         this.dialer = dialer;
         generation = dialer.generation();
@@ -105,6 +81,10 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> {
         this.maxFrameBytes = CallBatcher.frameLimit(maxFrameBytes);
         call = dialer.newFramedCall(remote, address, FrameConnection.CALLS, this.maxFrameBytes, Runnable::run);
         requests = new CallBatcher(threads.control, call::isReady, this::send);
+        pending = new PendingCalls(threads, this::expire, () -> {
+            onCallEnded.run();
+            endIfUnused();
+        });
         idle = new Watchdog(threads.timer, MAX_IDLE, this::retire);
     }
 
@@ -135,30 +115,21 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> {
         if (generation != dialer.generation()) {
             retire();
         }
-        PendingCall pendingCall = new PendingCall(receivedFrames);
-        long number = numbers.incrementAndGet();
         // Register before reading the state: a thread that changes the state checks for pending requests afterwards.
-        pending.put(number, pendingCall);
+        PendingCalls.Call pendingCall = pending.add(receivedFrames, timeout.toNanos());
         if (state != State.OPEN) {
-            pending.remove(number);
-            endIfUnused();
+            pendingCall.cancel(false);
             return null;
         }
-        ScheduledFuture<?> timer = threads.atDeadline(timeout.toNanos(), () -> expire(pendingCall));
-        var unused = pendingCall.future.whenComplete((reply, error) -> {
-            timer.cancel(false);
-            pending.remove(number);
-            endIfUnused();
-        });
-        idle.progressed();
-        requests.send(CallPart.request(number, request), pending.size() == 1);
-        return pendingCall.future;
+        requests.send(CallPart.request(pendingCall.number, request), !batched && pending.size() == 1);
+        return pendingCall;
     }
 
     private void send(List<CallPart> frame) {
-        List<CallPart> parts = new ArrayList<>();
+        idle.progressed();
+        List<CallPart> parts = new ArrayList<>(frame.size());
         for (CallPart part : frame) {
-            PendingCall pendingCall = pending.get(part.number());
+            PendingCalls.Call pendingCall = pending.get(part.number());
             if (pendingCall != null && pendingCall.maybeMarkSent()) {
                 parts.add(part);
             }
@@ -168,7 +139,7 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> {
         }
     }
 
-    private void expire(PendingCall pendingCall) {
+    private void expire(PendingCalls.Call pendingCall) {
         if (fail(pendingCall, Status.DEADLINE_EXCEEDED) && receivedFrames == pendingCall.framesBefore) {
             // Nothing has arrived since the request was made, so the connection may be dead.
             retire();
@@ -188,7 +159,7 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> {
     }
 
     private void endIfUnused() {
-        if (state == State.RETIRED && pending.isEmpty()) {
+        if (state == State.RETIRED && pending.size() == 0) {
             end();
         }
     }
@@ -200,8 +171,8 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> {
     }
 
     /** Fails a request. Returns false if it was already complete. */
-    private boolean fail(PendingCall pendingCall, Status status) {
-        return pendingCall.future.completeExceptionally(
+    private boolean fail(PendingCalls.Call pendingCall, Status status) {
+        return pendingCall.completeExceptionally(
                 Statuses.toException(status, false, pendingCall.mayHaveArrived(), address));
     }
 
@@ -222,28 +193,28 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> {
             end();
             return;
         }
-        // Remove them now: the connection may close next, which fails every request that is still pending.
-        List<Runnable> completions = new ArrayList<>();
+        batched = replies.size() > 1;
+        List<Runnable> completions = new ArrayList<>(replies.size());
         for (CallPart reply : replies) {
-            PendingCall pendingCall = pending.remove(reply.number());
+            PendingCalls.Call pendingCall = pending.get(reply.number());
             if (pendingCall != null) {
+                pendingCall.replied = true;
                 completions.add(() -> complete(reply, pendingCall));
             }
         }
-        threads.replies.execute(() -> completions.forEach(Runnable::run));
+        threads.replies.execute(() -> Burst.run(completions.size(), () -> completions.forEach(Runnable::run)));
     }
 
-    private void complete(CallPart reply, PendingCall pendingCall) {
-        Status status = reply.status();
-        if (status.isOk()) {
-            pendingCall.future.complete(reply.payload());
+    private void complete(CallPart reply, PendingCalls.Call pendingCall) {
+        if (reply.isOk()) {
+            pendingCall.complete(reply.payload());
         } else {
-            CallException failure = Statuses.toException(status, reply.refused(), true, address);
+            CallException failure = Statuses.toException(reply.status(), reply.refused(), true, address);
             if (failure.isOtherCluster()) {
                 // The host name may resolve to another address by now.
                 retire();
             }
-            pendingCall.future.completeExceptionally(failure);
+            pendingCall.completeExceptionally(failure);
         }
     }
 
@@ -263,6 +234,10 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> {
         idle.stop();
         // The connection's status says nothing about the outcome of the requests already sent.
         Status reason = Status.UNAVAILABLE.withDescription(Statuses.text(status));
-        threads.control.execute(() -> pending.values().forEach(pendingCall -> fail(pendingCall, reason)));
+        threads.control.execute(() -> pending.forEach(pendingCall -> {
+            if (!pendingCall.replied) {
+                fail(pendingCall, reason);
+            }
+        }));
     }
 }

@@ -86,6 +86,9 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
     private final int maxFrameBytes;
     private final AtomicInteger requested = new AtomicInteger();
 
+    /** Whether a message may wait for {@link #request}. Set before {@link #requested} is read, and read after it is raised. */
+    private volatile boolean awaitsDemand;
+
     /** The bytes that the event loop has yet to write. */
     private final AtomicLong queuedBytes = new AtomicLong();
 
@@ -142,7 +145,7 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
     /** Requests one more message. Thread-safe. */
     void request() {
         requested.incrementAndGet();
-        SharedSocket channel = socket();
+        SharedSocket channel = awaitsDemand ? socket() : null;
         if (channel != null && channel.eventLoop().inEventLoop()) {
             deliver();
         } else if (channel != null) {
@@ -399,9 +402,11 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
         if (frame.kind != MESSAGE) {
             return true;
         }
+        awaitsDemand = true;
         if (requested.get() == 0) {
             return false;
         }
+        awaitsDemand = false;
         requested.decrementAndGet();
         return true;
     }

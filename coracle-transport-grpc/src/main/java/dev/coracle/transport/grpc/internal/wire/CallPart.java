@@ -58,6 +58,10 @@ public record CallPart(long number, int code, boolean refused, String text, byte
         return OVERHEAD_BYTES + payload.length + (long) MAX_CHARACTER_BYTES * text.length();
     }
 
+    public boolean isOk() {
+        return code == Status.Code.OK.value();
+    }
+
     public Status status() {
         return Status.fromCodeValue(code).withDescription(text);
     }

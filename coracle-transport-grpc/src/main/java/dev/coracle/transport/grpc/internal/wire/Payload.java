@@ -4,6 +4,7 @@ import com.google.protobuf.CodedOutputStream;
 import dev.coracle.codec.Codec;
 import dev.coracle.codec.Measured;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 
 /** An outgoing message that is serialised on demand, directly into the connection's buffers. */
 public interface Payload {
@@ -15,6 +16,17 @@ public interface Payload {
 
     /** Writes exactly {@link #size} bytes. */
     void writeTo(CodedOutputStream out) throws IOException;
+
+    /** The bytes, which must not be modified. */
+    default byte[] toByteArray() {
+        byte[] bytes = new byte[size()];
+        try {
+            writeTo(CodedOutputStream.newInstance(bytes));
+            return bytes;
+        } catch (IOException e) {
+            throw new UncheckedIOException("a payload differs from its declared size", e);
+        }
+    }
 
     /** Called by a frame connection that has written the bytes to its socket, or has discarded them. */
     default void release() {}
@@ -56,6 +68,11 @@ public interface Payload {
             @Override
             public void writeTo(CodedOutputStream out) throws IOException {
                 out.writeRawBytes(bytes);
+            }
+
+            @Override
+            public byte[] toByteArray() {
+                return bytes;
             }
         };
     }

@@ -1,0 +1,71 @@
+package dev.coracle.node.transport;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+
+class BurstTest {
+    private static void await(CompletableFuture<?> future) {
+        future.orTimeout(30, TimeUnit.SECONDS).join();
+    }
+
+    @Test
+    void nothingIsDeferredOutsideABurstOrForASingleItem() {
+        assertThat(Burst.defer(() -> {})).isFalse();
+        Burst.run(1, () -> assertThat(Burst.defer(() -> {})).isFalse());
+        Burst.run(2, () -> assertThat(Burst.defer(() -> {})).isTrue());
+        assertThat(Burst.defer(() -> {})).isFalse();
+    }
+
+    /** The timer may step in at any time, so only the runs on the burst's own thread are counted. */
+    @Test
+    void aBatchSharesAHandOverThatSeesItsLastItem() {
+        Thread own = Thread.currentThread();
+        AtomicInteger queued = new AtomicInteger();
+        AtomicInteger ownRuns = new AtomicInteger();
+        CompletableFuture<Boolean> sawAll = new CompletableFuture<>();
+        Runnable handOver = () -> {
+            ownRuns.addAndGet(Thread.currentThread().equals(own) ? 1 : 0);
+            if (queued.get() == 100) {
+                sawAll.complete(true);
+            }
+        };
+        for (int items : new int[] {40, 60}) {
+            Burst.run(items, () -> {
+                for (int i = 0; i < items; i++) {
+                    queued.incrementAndGet();
+                    Burst.run(2, () -> Burst.defer(handOver));
+                }
+            });
+        }
+        await(sawAll);
+        assertThat(ownRuns).hasValueLessThanOrEqualTo(2);
+    }
+
+    @Test
+    void anItemThatBlocksDoesNotHoldBackThoseBeforeIt() {
+        Burst.run(3, () -> {
+            for (int i = 0; i < 3; i++) {
+                CompletableFuture<Boolean> handedOver = new CompletableFuture<>();
+                Burst.defer(() -> handedOver.complete(true));
+                await(handedOver);
+            }
+        });
+    }
+
+    @Test
+    void anItemThatThrowsEndsTheBurstWithItsHandOvers() {
+        CompletableFuture<Boolean> handedOver = new CompletableFuture<>();
+        assertThatThrownBy(() -> Burst.run(2, () -> {
+                    Burst.defer(() -> handedOver.complete(true));
+                    throw new IllegalStateException("thrown on purpose by a test");
+                }))
+                .hasMessageContaining("on purpose");
+        await(handedOver);
+        assertThat(Burst.defer(() -> {})).isFalse();
+    }
+}
