@@ -36,6 +36,10 @@ public final class RecordingInbound implements Transport.Inbound {
 
     /** Peers that could not be reached. */
     public final BlockingQueue<Long> unreachable = new LinkedBlockingQueue<>();
+
+    /** Peers that refused a connection after a working one had closed. */
+    public final BlockingQueue<Long> refusing = new LinkedBlockingQueue<>();
+
     /** How sending snapshots ended. */
     public final BlockingQueue<SnapshotResult> snapshots = new LinkedBlockingQueue<>();
 
@@ -59,6 +63,11 @@ public final class RecordingInbound implements Transport.Inbound {
     @Override
     public void unreachable(long group, long peer) {
         unreachable.add(peer);
+    }
+
+    @Override
+    public void connectionRefused(long group, long peer) {
+        refusing.add(peer);
     }
 
     @Override

@@ -18,6 +18,12 @@ final class FollowerPromise {
     /** When a leader's message was last taken; before the start if the node is new and has promised nobody anything. */
     private long promisedAtTick;
 
+    /** The last tick at which a lease may have counted on this node: a heartbeat without a waiver, or the start. */
+    private long leasedAtTick;
+
+    /** The last term whose leader has sent a {@link LeaseWaiver}. */
+    private long waivedTerm;
+
     /** @param isNew whether the log has no hard state: then the node has confirmed no lease, see {@link #withheld} */
     FollowerPromise(NodeConfig config, RawNode raw, Lease lease, Ticks ticks, boolean isNew) {
         this.raw = raw;
@@ -26,6 +32,7 @@ final class FollowerPromise {
         this.electionTicks = config.electionTicks;
         // A node that was there before may have heard from a leader just before it went down.
         this.promisedAtTick = isNew ? -config.electionTicks : 0;
+        this.leasedAtTick = promisedAtTick;
     }
 
     /**
@@ -40,7 +47,23 @@ final class FollowerPromise {
         if (renews) {
             promisedAtTick = ticks.now();
         }
+        if (renews && message instanceof Message.Heartbeat heartbeat) {
+            if (LeaseWaiver.isIn(heartbeat.context())) {
+                waivedTerm = heartbeat.term();
+            } else {
+                leasedAtTick = promisedAtTick;
+            }
+        }
         return renews;
+    }
+
+    /** Ends the promise until the leader is heard again, unless a lease may rest on it or the leader sends no waivers. */
+    boolean maybeRelease() {
+        boolean free = waivedTerm == raw.term() && ticks.now() - leasedAtTick >= electionTicks;
+        if (free) {
+            promisedAtTick = leasedAtTick;
+        }
+        return free;
     }
 
     /**

@@ -6,6 +6,7 @@ import dev.coracle.raft.RawNode;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jctools.queues.atomic.MpscAtomicArrayQueue;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +39,10 @@ final class Inbox implements Transport.Inbound {
     private final ConcurrentSkipListMap<Long, Message> unreachable = new ConcurrentSkipListMap<>();
 
     private final ConcurrentSkipListMap<Long, Message> snapshotStatus = new ConcurrentSkipListMap<>();
+
+    /** The peers that have refused a connection since the loop's last turn. */
+    private final ConcurrentSkipListSet<Long> refusals = new ConcurrentSkipListSet<>();
+
     /** The last note of each peer: an older one is of no interest. */
     private final ConcurrentSkipListMap<Long, byte[]> notes = new ConcurrentSkipListMap<>();
 
@@ -106,6 +111,14 @@ final class Inbox implements Transport.Inbound {
     }
 
     @Override
+    public void connectionRefused(long messageGroup, long peer) {
+        if (messageGroup == group) {
+            refusals.add(peer);
+            wakeUp.run();
+        }
+    }
+
+    @Override
     public void snapshotStatus(long messageGroup, long peer, boolean failed) {
         if (messageGroup == group) {
             snapshotStatus.put(peer, new Message.SnapshotStatus(peer, failed));
@@ -146,6 +159,12 @@ final class Inbox implements Transport.Inbound {
             report = unreachable.pollFirstEntry();
         }
         return report == null ? null : report.getValue();
+    }
+
+    /** The next peer that has refused a connection, or null. Called by the loop. */
+    @Nullable
+    Long pollRefusal() {
+        return refusals.pollFirst();
     }
 
     /** The number of messages that were refused. */

@@ -1,5 +1,6 @@
 package dev.coracle.node;
 
+import dev.coracle.raft.Check;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,10 +17,14 @@ import org.jspecify.annotations.Nullable;
  * <p>What a follower's word does not bind: a candidate that a leader sent (thesis §3.10). Once that message has left,
  * which may arrive at any time, there is no lease in this term any more. A change of the configuration ends the lease
  * until the next round, which is counted by the new one.
+ *
+ * <p>With fast failover, a leader takes a lease only while reads ask for one, and sends a {@link LeaseWaiver} with its
+ * heartbeats otherwise.
  */
 final class Lease {
     private final @Nullable Clock clock;
     private final long lengthNanos;
+    private final boolean onDemand;
 
     /** The term in which it holds, or last held; 0 before the first. */
     private long term;
@@ -30,7 +35,21 @@ final class Lease {
     /** The last term in which somebody was sent to take over. */
     private long endedTerm;
 
+    /** When a read last asked for the lease; valid once {@link #demanded}. */
+    private long demandedNanos;
+
+    private boolean demanded;
+
+    /**
+     * When the last waiver was sent; valid once {@link #waived}. Invariant: no waiver is sent between the beginning of a
+     * lease's round and the end of that lease. Any heartbeat of that time may confirm the round.
+     */
+    private long waivedNanos;
+
+    private boolean waived;
+
     Lease(NodeConfig config) {
+        onDemand = config.fastFailover;
         // Without the check followers vote for anybody at any time.
         clock = config.checkQuorum ? config.clock : null;
         lengthNanos = (config.electionTicks - 1) * config.tickNanos / 4 * 3;
@@ -46,12 +65,39 @@ final class Lease {
         return clock == null ? 0 : clock.nanoTime();
     }
 
+    /** Notes that a read asks for the lease. */
+    void demand() {
+        demanded = true;
+        demandedNanos = now();
+    }
+
+    /** Tells whether a round that begins at this time may be {@link #confirmed}. */
+    boolean mayRestOnRound(long beganNanos) {
+        return !onDemand || (demanded && beganNanos - demandedNanos < lengthNanos);
+    }
+
+    /** Tells whether a heartbeat that is sent now gets a waiver: the lease of the last round that may count has ended. */
+    boolean maybeWaive() {
+        long nowNanos = now();
+        if (!onDemand || (isPossible() && demanded && nowNanos - demandedNanos < 2 * lengthNanos)) {
+            return false;
+        }
+        Check.that(!holds(term), "the lease of term %d is waived while it holds", term);
+        waived = true;
+        waivedNanos = nowNanos;
+        return true;
+    }
+
     /** A quorum has answered the leader of a term, in a round that began after {@code beganNanos}. */
     void confirmed(long newTerm, long beganNanos) {
         if (clock == null || newTerm == endedTerm) {
             return;
         }
         long end = beganNanos + lengthNanos;
+        Check.that(
+                !waived || waivedNanos - beganNanos <= 0 || clock.nanoTime() - end >= 0,
+                "a lease of term %d would rest on heartbeats that waived it",
+                newTerm);
         if (!held || newTerm != term || end - endNanos > 0) {
             held = true;
             term = newTerm;

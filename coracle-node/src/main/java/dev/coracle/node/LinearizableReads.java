@@ -92,7 +92,8 @@ final class LinearizableReads {
     private void ask(List<Request.Read> asking, boolean leased) {
         // The time comes first: the round must not have begun before it.
         long nowNanos = lease.now();
-        raw.readIndex(pending.ask(asking, ticks.now(), nowNanos, standing.leadingTerm(), leased));
+        long leaseTerm = lease.mayRestOnRound(nowNanos) ? standing.leadingTerm() : 0;
+        raw.readIndex(pending.ask(asking, ticks.now(), nowNanos, leaseTerm, leased));
     }
 
     /** Answers reads from the lease, or asks whoever may have one. */
@@ -139,6 +140,7 @@ final class LinearizableReads {
         if (leading == 0) {
             return -1;
         }
+        lease.demand();
         if (lease.isToBeRenewed(leading) && !pending.hasLeaderSince(leading, lease.now() - config.tickNanos)) {
             ask(List.of());
         }

@@ -89,6 +89,7 @@ final class Loop extends NodeAgent {
     private final Health health;
     private final CommitWatch commitWatch;
     private final Candidacy candidacy;
+    private final Failover failover;
     private final Readiness readiness;
     private final PeerWatch peers;
     private final UnappliedAge unappliedAge = new UnappliedAge();
@@ -164,6 +165,7 @@ final class Loop extends NodeAgent {
         this.health = new Health(config, store, writes, applier, activity);
         this.commitWatch = new CommitWatch(config, raw, standing, log);
         this.candidacy = new Candidacy(config, raw, log, health);
+        this.failover = new Failover(config, raw, standing, promise, health);
         this.readiness = new Readiness(config, standing, ticks, log, health);
         this.peers = new PeerWatch(config, standing);
         if (recovered.index() > 0) {
@@ -182,8 +184,11 @@ final class Loop extends NodeAgent {
 
     @Override
     public long restNanos(long nowNanos) {
-        // After a stop nothing leaves any more, so it must not keep the thread busy.
-        return lifecycle.hasStopped() ? Long.MAX_VALUE : Math.min(news.restNanos(nowNanos), linger.restNanos(nowNanos));
+        if (lifecycle.hasStopped()) {
+            // After a stop nothing leaves any more, so it must not keep the thread busy.
+            return Long.MAX_VALUE;
+        }
+        return Math.min(news.restNanos(nowNanos), Math.min(linger.restNanos(nowNanos), failover.restNanos(nowNanos)));
     }
 
     /** Runs the loop on this thread if nobody else does, and sees to it that it is run otherwise. */
@@ -201,6 +206,7 @@ final class Loop extends NodeAgent {
         if (room) {
             work += tick(nowNanos) + takeFetched() + takeMessages();
         }
+        failover.advance(nowNanos);
         work += takeRequests(nowNanos);
         boolean lingers =
                 linger.holds(room && standing.leads() ? open.waiting().size() : 0, proposals.size(), nowNanos);
@@ -454,6 +460,10 @@ final class Loop extends NodeAgent {
                 observer.onSendFailed(report.from());
             }
         }
+        for (Long peer = inbox.pollRefusal(); peer != null; peer = inbox.pollRefusal()) {
+            count++;
+            failover.connectionRefused(peer, turnNanos);
+        }
         boolean heard = false;
         for (int i = 0; i < TURN_LIMIT; i++) {
             Message message = inbox.poll();
@@ -469,7 +479,8 @@ final class Loop extends NodeAgent {
                     && !isAnsweredFromLease(message)
                     && !candidacy.declines(message)
                     && !promise.forbidsVote(message)) {
-                raw.step(candidacy.incoming(message));
+                raw.step(candidacy.incoming(LeaseWaiver.removeFrom(message)));
+                failover.received(message, turnNanos);
                 if (promise.hear(message)) {
                     heard = true;
                     readiness.heard(message);
@@ -481,6 +492,7 @@ final class Loop extends NodeAgent {
         }
         if (heard) {
             promise.countFromNow();
+            failover.leaderHeard(turnNanos);
         }
         return count;
     }
@@ -818,7 +830,7 @@ final class Loop extends NodeAgent {
         if (older != null && !(message instanceof Message.Append)) {
             transport.send(group, older);
         }
-        transport.send(group, Candidacy.outgoing(writes.hasDurableState() ? message : promise.withheld(message)));
+        transport.send(group, outgoing(message));
         sent = true;
         peers.sent(message, turnNanos);
         if (message instanceof Message.Heartbeat) {
@@ -826,6 +838,13 @@ final class Loop extends NodeAgent {
         } else if (message instanceof Message.HeartbeatReply) {
             sendNote(message.to(), notes.forLeader(message.to()));
         }
+    }
+
+    private Message outgoing(Message message) {
+        if (message instanceof Message.Heartbeat heartbeat && lease.maybeWaive()) {
+            return LeaseWaiver.addTo(heartbeat);
+        }
+        return Candidacy.outgoing(writes.hasDurableState() ? message : promise.withheld(message));
     }
 
     private void sendNews() {

@@ -22,6 +22,7 @@ public final class NodeConfig implements Cloneable {
     boolean preVote = true;
     boolean checkQuorum = true;
     boolean shareCommit;
+    boolean fastFailover;
     boolean stepDownOnRemoval = true;
     long maxSizePerMessage = 1 << 20;
     int maxInflightMessages = 256;
@@ -207,6 +208,17 @@ public final class NodeConfig implements Cloneable {
          */
         public Builder shareCommit(boolean value) {
             config.shareCommit = value;
+            return this;
+        }
+
+        /**
+         * Whether followers elect another leader at once when the transport reports that theirs {@linkplain
+         * Transport.Inbound#connectionRefused refuses connections}. It needs pre-vote and check-quorum, and has no effect
+         * while {@link RaftNode#leaseRead} is in use. The leader adds a byte to the context of its heartbeats, which peers
+         * without this option return unread. Default false.
+         */
+        public Builder fastFailover(boolean value) {
+            config.fastFailover = value;
             return this;
         }
 

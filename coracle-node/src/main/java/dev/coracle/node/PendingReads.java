@@ -23,7 +23,8 @@ final class PendingReads {
      * Reads that share a question.
      *
      * @param askedNanos a moment before it was asked
-     * @param leaderTerm the term in which this node asked itself as the leader, or 0
+     * @param leaderTerm the term in which this node asked itself as the leader; 0 if it did not, or if no lease may
+     *     rest on the answer
      */
     record Batch(Bytes context, long askedTick, long askedNanos, long leaderTerm, List<Request.Read> reads) {}
 

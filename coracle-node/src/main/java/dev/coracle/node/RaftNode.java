@@ -296,7 +296,8 @@ public final class RaftNode implements AutoCloseable {
      * Reads as {@link #read} does, but trusts the clocks (thesis §6.4.1): the leader answers without a round of messages as
      * long as it knows, by the time that has passed since the last one, that no other node can lead. Other members ask the
      * leader. Without a {@link NodeConfig.Builder#clock}, without check-quorum, or without a lease at the moment, it is the
-     * same as {@link #read}.
+     * same as {@link #read}. With {@link NodeConfig.Builder#fastFailover} the leader takes leases only while these reads
+     * keep coming.
      */
     public void leaseRead(long deadlineNanos, Reply<Long> reply) {
         submit(new Request.Read(true, true, deadlineNanos, reply));

@@ -42,6 +42,12 @@ public interface Transport extends AutoCloseable {
         /** Messages to a peer could not be delivered. */
         void unreachable(long group, long peer);
 
+        /**
+         * A working connection to a peer has closed, and a new one was refused: its process has probably ended. Reported once
+         * for each such connection. It is a hint for {@link NodeConfig.Builder#fastFailover}, and may be wrong or missing.
+         */
+        default void connectionRefused(long group, long peer) {}
+
         /** How sending a snapshot to a peer ended. */
         void snapshotStatus(long group, long peer, boolean failed);
     }

@@ -60,6 +60,7 @@ public final class NativeMembership implements MembershipProtocol {
     public void configure(NodeConfig.Builder config, ClusterFile file) {
         config.bootstrap(bootstrap(file))
                 .shareCommit(true)
+                .fastFailover(true)
                 .heartbeatNotes(new HashCheck(replica.hash(), file::id, replica::membership));
     }
 

@@ -155,6 +155,25 @@ class GrpcPeerTest {
     }
 
     @Test
+    void aClosedPortIsReportedOnlyAfterAWorkingConnection() throws Exception {
+        Refusals refusals = new Refusals();
+        GrpcTransport a = open(config(1).listener(refusals), inbound);
+        GrpcTransport neverSeen = open(config(3), new RecordingInbound());
+        GrpcTransport b = open(config(2), new RecordingInbound());
+        String closedPort = neverSeen.boundAddress();
+        neverSeen.close();
+        a.setPeer(3, closedPort);
+        assertThat(RecordingInbound.next(inbound.unreachable)).isEqualTo(3);
+        a.setPeer(2, b.boundAddress());
+        RecordingInbound.next(refusals.connected);
+        assertThat(inbound.refusing).isEmpty();
+
+        b.close();
+
+        assertThat(RecordingInbound.next(inbound.refusing)).isEqualTo(2);
+    }
+
+    @Test
     void refusalsAreToldOnceAndOnlyChangesAgain() throws Exception {
         GrpcTransport b = open(config(2), new RecordingInbound());
         Refusals refusals = new Refusals();

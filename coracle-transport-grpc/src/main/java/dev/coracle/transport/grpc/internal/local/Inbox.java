@@ -61,6 +61,13 @@ public final class Inbox {
         }
     }
 
+    public void connectionRefused(long peer) {
+        Inbound in = inbound;
+        if (in != null && !closed) {
+            in.connectionRefused(group, peer);
+        }
+    }
+
     public void snapshotStatus(long peer, boolean failed) {
         Inbound in = inbound;
         if (in != null && !closed) {

@@ -37,6 +37,9 @@ public abstract class PeerLink {
 
     private static final int MAX_REASONS = 10;
 
+    /** The delay before a stable connection is redialled. A dying process has closed its port by then. */
+    private static final int REDIAL_MILLIS = 5;
+
     /** Why the peer is unreachable. It sets the log level: orderly starts and shutdowns need no warning. */
     private enum Outage {
         NEVER_CONNECTED,
@@ -70,6 +73,12 @@ public abstract class PeerLink {
 
     /** Whether the peer was last logged as connected. */
     private boolean loggedConnected;
+
+    /** Whether the peer has been connected since it last refused a connection. */
+    private boolean connectedSinceRefusal;
+
+    /** Whether a lost connection is redialled without a backoff. False from then on until one is stable again. */
+    private boolean redialsAtOnce = true;
 
     private Outage outage = Outage.NEVER_CONNECTED;
     private int failedAttempts;
@@ -223,19 +232,29 @@ public abstract class PeerLink {
             outage = reason.equals(Statuses.CLOSING) ? Outage.SHUT_DOWN : Outage.UNEXPECTED;
             LOG.info("{} at {}: disconnected: {}", Logs.node(peer), address, reason);
             config.listener.disconnected(peer);
+            scheduleRetry(redialsAtOnce ? REDIAL_MILLIS : backoff.nextDelayMillis());
+            redialsAtOnce = false;
         } else {
             unreachable(reason);
+            scheduleRetry(backoff.nextDelayMillis());
         }
-        scheduleRetry();
+    }
+
+    /** Tells the node that the peer's port is closed, once after each working connection. */
+    final void connectionRefused() {
+        if (connectedSinceRefusal) {
+            connectedSinceRefusal = false;
+            inbox.connectionRefused(peer);
+        }
     }
 
     /** Drops the queue and schedules the next attempt. */
-    final void scheduleRetry() {
+    final void scheduleRetry(int delayMillis) {
         loggedConnected = false;
         dropQueue();
         drop();
         cancelRetry();
-        nextAttempt = serial.schedule(this::retryNow, backoff.nextDelayMillis(), TimeUnit.MILLISECONDS, scheduler);
+        nextAttempt = serial.schedule(this::retryNow, delayMillis, TimeUnit.MILLISECONDS, scheduler);
     }
 
     private void unreachable(String reason) {
@@ -258,6 +277,7 @@ public abstract class PeerLink {
     protected final void markConnected() {
         if (!loggedConnected) {
             loggedConnected = true;
+            connectedSinceRefusal = true;
             failedAttempts = 0;
             LOG.info("{} at {}: connected", Logs.node(peer), address);
         }
@@ -266,6 +286,7 @@ public abstract class PeerLink {
     /** Records that the connection is stable: resets the backoff, and lets the next failure be logged. */
     protected final void markHealthy() {
         backoff.reset();
+        redialsAtOnce = true;
         loggedReasons.clear();
     }
 

@@ -28,6 +28,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.netty.util.NetUtil;
+import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -288,7 +289,7 @@ public final class StreamLink extends PeerLink {
         }
         if (attempt == current) {
             disconnect("refused");
-            scheduleRetry();
+            scheduleRetry(backoff.nextDelayMillis());
         }
     }
 
@@ -320,6 +321,9 @@ public final class StreamLink extends PeerLink {
         if (attempt == current) {
             current = null;
             attempt.end();
+            if (status.getCause() instanceof ConnectException) {
+                connectionRefused();
+            }
             lost(attempt, status.isOk() ? "the peer ended the stream" : Statuses.text(status));
         }
     }
