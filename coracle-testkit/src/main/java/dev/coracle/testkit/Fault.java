@@ -123,5 +123,7 @@ public enum Fault {
     /** A command throws in the state machine of every member, and the operator restarts them to skip it. */
     THROWING_COMMAND,
     /** Members are upgraded one by one while clients send new commands; one is rolled back, or an older one joins. */
-    MIXED_VERSIONS
+    MIXED_VERSIONS,
+    /** A firewall resets the connections to a living leader and refuses new ones, for some hosts or all. */
+    REFUSALS
 }

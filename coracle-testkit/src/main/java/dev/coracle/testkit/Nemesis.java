@@ -457,6 +457,11 @@ final class Nemesis {
                 yield true;
             }
             case CAMPAIGN -> members.campaign(host);
+            case REFUSALS -> {
+                int leader = cluster.leader();
+                boolean begins = leader >= 0 && done.getOrDefault(fault, 0) < MOST_CHALLENGES;
+                yield begins && ifUp(leader, () -> refuseAround(leader, chance));
+            }
         };
     }
 
@@ -621,6 +626,18 @@ final class Nemesis {
                     timer.after(Duration.ofNanos(chance.nextLong(2 * TIMEOUT_NANOS)), cluster::mend);
                     challenge(leader, TIMEOUT_NANOS / 5, chance);
                 });
+            }
+        });
+    }
+
+    /** Makes a leader that has just been read from, and may have a lease, look dead. It is read from again soon. */
+    private void refuseAround(int leader, SplittableRandom chance) {
+        crowd.readAll(leader);
+        timer.after(Duration.ofNanos(chance.nextLong(TIMEOUT_NANOS / 10)), () -> {
+            if (!calm && !timer.isHeld()) {
+                network.refuseAround(leader, chance);
+                timer.after(Duration.ofNanos(chance.nextLong(2 * TIMEOUT_NANOS)), cluster::mend);
+                timer.after(Duration.ofNanos(TIMEOUT_NANOS / 10), () -> challenge(leader, TIMEOUT_NANOS / 5, chance));
             }
         });
     }

@@ -55,6 +55,18 @@ final class NetworkFaults {
         }
     }
 
+    /** Refuses the connections of most hosts to one host, and mostly its connections to them too. */
+    void refuseAround(int host, SplittableRandom chance) {
+        for (int other = 0; other < cluster.hosts(); other++) {
+            if (other != host && chance.nextInt(8) > 0) {
+                network.refuse(cluster.address(other), cluster.address(host));
+                if (chance.nextInt(4) > 0) {
+                    network.refuse(cluster.address(host), cluster.address(other));
+                }
+            }
+        }
+    }
+
     /** Lets a link break and mend so many times. */
     void flap(int from, int to, int times, SplittableRandom chance) {
         if (calm.getAsBoolean() || times == 0) {

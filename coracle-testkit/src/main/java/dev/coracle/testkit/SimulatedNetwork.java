@@ -175,8 +175,23 @@ final class SimulatedNetwork {
                 .forEach(endpoint -> endpoint.peers.forEach((id, peer) -> {
                     if (peer.equals(address)) {
                         endpoint.disconnected(id);
+                        endpoint.connectionRefused(id);
                     }
                 }));
+    }
+
+    /** Cuts one direction as a firewall that rejects does: connections are reset, and the sender's next one is refused. */
+    void refuse(String from, String to) {
+        cut(from, to);
+        reset(from, to);
+        Endpoint sender = listening(from);
+        if (sender != null) {
+            sender.peers.forEach((id, peer) -> {
+                if (peer.equals(to)) {
+                    sender.connectionRefused(id);
+                }
+            });
+        }
     }
 
     private void breakOff(Predicate<OpenCall> which) {
@@ -728,6 +743,15 @@ final class SimulatedNetwork {
                 if (in != null && !closed) {
                     in.unreachable(0, to);
                     disconnected(to);
+                }
+            });
+        }
+
+        private void connectionRefused(long id) {
+            process.after(delay() + delay(), () -> {
+                Inbound in = inbound;
+                if (in != null && !closed) {
+                    in.connectionRefused(0, id);
                 }
             });
         }

@@ -285,6 +285,18 @@ final class HarnessBugs {
                     "        held = false;\n        endedTerm = leaderTerm;\n",
                     ""),
             new Mutant(
+                    "a refused connection ends the promise that a lease rests on",
+                    READS,
+                    "node/FollowerPromise.java",
+                    "boolean free = waivedTerm == raw.term() && ticks.now() - leasedAtTick >= electionTicks;",
+                    "boolean free = true;\n        leasedAtTick = -electionTicks;"),
+            new Mutant(
+                    "a leader takes a lease without asking for promises",
+                    READS,
+                    "node/LinearizableReads.java",
+                    "lease.mayRestOnRound(nowNanos) ? standing.leadingTerm() : 0;",
+                    "standing.leadingTerm();"),
+            new Mutant(
                     "an older version starts after the way back is closed",
                     VERSIONS,
                     "internal/version/VersionFloor.java",
