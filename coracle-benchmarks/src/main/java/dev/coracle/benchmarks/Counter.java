@@ -1,14 +1,14 @@
 package dev.coracle.benchmarks;
 
-import dev.coracle.StateMachine;
+import dev.coracle.QueryableStateMachine;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import org.jspecify.annotations.Nullable;
 
-/** The least that a state machine can do: it counts its commands. */
-public final class Counter implements StateMachine<byte[], @Nullable Void> {
+/** The least that a state machine can do: it counts its commands, and answers queries with nothing. */
+public final class Counter implements QueryableStateMachine<byte[], @Nullable Void> {
     private long count;
 
     /** A counter at 0. */
@@ -23,6 +23,12 @@ public final class Counter implements StateMachine<byte[], @Nullable Void> {
     @SuppressWarnings("NullAway") // It does not follow nullable type arguments.
     public @Nullable Void apply(byte[] command) {
         count++;
+        return null;
+    }
+
+    @Override
+    @SuppressWarnings("NullAway") // As above.
+    public @Nullable Void query(byte[] query) {
         return null;
     }
 
