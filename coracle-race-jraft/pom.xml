@@ -10,9 +10,9 @@
   <name>Coracle race: SOFAJRaft</name>
   <description>SOFAJRaft under the load of the race, with the versions of Netty, Protobuf and JCTools that it was built for.</description>
   <properties>
-    <jraft.version>1.3.15.bugfix</jraft.version>
+    <jraft.version>1.4.1</jraft.version>
     <!-- Those that SOFAJRaft asks for, in place of the parent's, with which it does not run. -->
-    <protobuf.version>3.5.1</protobuf.version>
+    <protobuf.version>3.25.5</protobuf.version>
     <jctools.version>2.1.1</jctools.version>
     <slf4j.version>1.7.36</slf4j.version>
   </properties>
