@@ -10,12 +10,22 @@
   <name>Coracle race</name>
   <description>The same load on Coracle and on other implementations of Raft for the JVM.</description>
   <properties>
+    <aeron.version>1.47.4</aeron.version>
     <microraft.version>0.7</microraft.version>
     <ratis.version>3.3.0</ratis.version>
   </properties>
   <dependencies>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-benchmarks</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
+    <dependency>
+      <groupId>io.aeron</groupId>
+      <artifactId>aeron-cluster</artifactId>
+      <version>${aeron.version}</version>
+      <exclusions>
+        <!-- The annotation processors of its build, which the compiler would run here too. -->
+        <exclusion><groupId>io.aeron</groupId><artifactId>aeron-annotations</artifactId></exclusion>
+      </exclusions>
+    </dependency>
     <dependency>
       <groupId>io.microraft</groupId>
       <artifactId>microraft</artifactId>
