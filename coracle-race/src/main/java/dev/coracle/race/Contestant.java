@@ -1,58 +1,95 @@
 package dev.coracle.race;
 
-import java.util.Arrays;
+import java.util.List;
 import java.util.stream.Collectors;
 
 /** Who takes part: implementations of Raft, and yardsticks that show what the machine allows. */
 enum Contestant {
-    CORACLE("coracle", "dev.coracle.race.CoracleNode", "coracle", "Coracle %s with its defaults"),
+    CORACLE("CoracleNode", "CoracleClient", "coracle", "Coracle %s with its defaults"),
     JRAFT(
-            "jraft",
-            "dev.coracle.race.jraft.JRaftNode",
+            "jraft.JRaftNode",
+            "jraft.JRaftClient",
             "jraft-core",
             "SOFAJRaft %s with its log in RocksDB, synced for each batch"),
+    AERON(
+            "aeron.AeronNode",
+            "aeron.AeronClient",
+            "aeron-cluster",
+            "Aeron Cluster %s with its log synced. It is built for more cores, one for each of its busy threads: four a"
+                    + " node here, and two in the client"),
     MICRORAFT(
-            "microraft",
-            "dev.coracle.race.microraft.SqliteNode",
+            "microraft.SqliteNode",
+            "",
             "microraft",
             "MicroRaft %s with its SQLite store; it has no transport, so plain sockets carry its messages"),
     MICRORAFT_FILE(
-            "microraft-file",
-            "dev.coracle.race.microraft.FileNode",
+            "microraft.FileNode",
+            "",
             "microraft",
             "MicroRaft %s with a plain file in place of the store: its core at its best, but no node could recover"),
-    RATIS("ratis", "dev.coracle.race.ratis.RatisNode", "ratis-server", "Apache Ratis %s over gRPC"),
+    RATIS("ratis.RatisNode", "ratis.RatisClient", "ratis-server", "Apache Ratis %s over gRPC"),
     PIPELINE(
-            "pipeline",
-            "dev.coracle.race.PipelineNode",
+            "PipelineNode",
             "",
-            "no Raft: the same way from the client over a leader to two followers, with an fdatasync on each"),
+            "",
+            "no Raft: the same way from the callers over a leader to two followers, with an fdatasync on each"),
     DISK(
-            "disk",
+            "",
             "",
             "",
             "no Raft and no network: small writes with an fdatasync each, one after the other whatever is in flight");
 
-    private final String title;
+    private static final String PACKAGE = "dev.coracle.race.";
+
     private final String node;
+    private final String client;
     private final String artifact;
     private final String remark;
 
-    Contestant(String title, String node, String artifact, String remark) {
-        this.title = title;
+    Contestant(String node, String client, String artifact, String remark) {
         this.node = node;
+        this.client = client;
         this.artifact = artifact;
         this.remark = remark;
     }
 
     /** The name in options and tables. */
     String title() {
-        return title;
+        return Titles.of(this);
     }
 
     /** The class of its {@link Node}; the disk has none. */
-    String node() {
-        return node;
+    String nodeClass() {
+        return PACKAGE + node;
+    }
+
+    /** The class of its client, a {@link Target}, if it has callers there. */
+    String clientClass() {
+        return PACKAGE + client;
+    }
+
+    /** Where it can have callers. Only Coracle's followers forward, and Aeron's nodes take commands only from clients. */
+    List<Callers> callers() {
+        return switch (this) {
+            case CORACLE -> List.of(Callers.values());
+            case JRAFT, RATIS -> List.of(Callers.LEADER, Callers.CLIENT);
+            case AERON -> List.of(Callers.CLIENT);
+            case MICRORAFT, MICRORAFT_FILE, PIPELINE, DISK -> List.of(Callers.LEADER);
+        };
+    }
+
+    /** Tells whether the race measures such requests of it. */
+    boolean takes(Request request) {
+        return request == Request.WRITE || this == CORACLE;
+    }
+
+    /** Which cells it has, as the end of a sentence. */
+    String scope() {
+        if (this == DISK) {
+            return "it has only writes with a number in flight, listed at the leader";
+        }
+        return "the race has its " + (takes(Request.READ) ? "writes and reads" : "writes") + " with callers "
+                + callers().stream().map(Callers::text).collect(Collectors.joining(" or "));
     }
 
     /** What a reader of the results must know about it. */
@@ -60,10 +97,5 @@ enum Contestant {
         return artifact.isEmpty()
                 ? remark
                 : String.format(remark, Program.of(this).version(artifact));
-    }
-
-    /** The names of all, for people. */
-    static String titles() {
-        return Arrays.stream(values()).map(Contestant::title).collect(Collectors.joining(", "));
     }
 }

@@ -12,17 +12,22 @@ import org.jspecify.annotations.Nullable;
 
 /** Coracle with the defaults that any member has. */
 public final class CoracleNode implements Node {
+    private static final int ELECTION_TICKS = 10;
+
     private final Raft<byte[], @Nullable Void, Counter> member;
 
     /** Starts the node. */
     public CoracleNode(Place place) throws StartException, StorageException {
-        member = Raft.builder(new Counter(), Codec.bytes(), Codec.nothing())
-                .raftAddress(place.address(place.number()))
+        var builder = Raft.builder(new Counter(), Codec.bytes(), Codec.nothing())
+                .raftAddress(place.site().address(place.number()))
                 .dataDirectory(place.folder())
                 .members(IntStream.range(0, COUNT)
-                        .mapToObj(node -> Member.voter(node + 1, place.address(node)))
-                        .toList())
-                .start();
+                        .mapToObj(node -> Member.voter(node + 1, place.site().address(node)))
+                        .toList());
+        if (place.site().timeouts() == Timeouts.EQUAL) {
+            builder.tickInterval(Timeouts.ELECTION.dividedBy(ELECTION_TICKS)).electionTicks(ELECTION_TICKS);
+        }
+        member = builder.start();
     }
 
     @Override
@@ -33,5 +38,11 @@ public final class CoracleNode implements Node {
     @Override
     public CompletableFuture<?> propose(byte[] command) {
         return member.propose(command);
+    }
+
+    @Override
+    @SuppressWarnings("NullAway") // It does not follow nullable type arguments.
+    public CompletableFuture<?> read(byte[] query) {
+        return member.read(counter -> counter.query(query));
     }
 }

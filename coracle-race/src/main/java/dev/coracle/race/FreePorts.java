@@ -1,28 +1,48 @@
 package dev.coracle.race;
 
 import java.io.IOException;
+import java.net.BindException;
+import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
 
-/** Ports for nodes that must know each other's before they listen. */
+/**
+ * Ports for nodes that must know each other's before they listen. They are below those that systems hand out by themselves,
+ * so that no socket of a node that starts takes the port of the next.
+ */
 final class FreePorts {
+    private static final int FIRST = 20_000;
+    private static final int RANGE = 12_000;
+
     private FreePorts() {}
 
-    /** A port of the loopback interface for each node, on which nobody listened a moment ago. */
-    static List<Integer> find() throws IOException {
-        List<ServerSocket> sockets = new ArrayList<>();
+    /** So many ports of the loopback interface that were free for TCP and UDP a moment ago. */
+    static List<Integer> find(int count) throws IOException {
+        List<Integer> ports = new ArrayList<>();
+        int start = ThreadLocalRandom.current().nextInt(RANGE);
+        for (int tried = 0; ports.size() < count; tried++) {
+            if (tried == RANGE) {
+                throw new IOException(
+                        "Fewer than " + count + " ports from " + FIRST + " to " + (FIRST + RANGE - 1) + " are free");
+            }
+            int port = FIRST + (start + tried) % RANGE;
+            if (isFree(port)) {
+                ports.add(port);
+            }
+        }
+        return ports;
+    }
+
+    private static boolean isFree(int port) throws IOException {
         try {
-            // All are open at once, so that no port is found twice.
-            for (int node = 0; node < Node.COUNT; node++) {
-                sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
-            }
-            return sockets.stream().map(ServerSocket::getLocalPort).toList();
-        } finally {
-            for (ServerSocket socket : sockets) {
-                socket.close();
-            }
+            new ServerSocket(port, 1, InetAddress.getLoopbackAddress()).close();
+            new DatagramSocket(port, InetAddress.getLoopbackAddress()).close();
+            return true;
+        } catch (BindException e) {
+            return false;
         }
     }
 }

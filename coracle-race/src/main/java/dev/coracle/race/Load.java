@@ -1,39 +1,38 @@
 package dev.coracle.race;
 
-import java.util.Arrays;
-import java.util.List;
-import java.util.stream.Collectors;
+import java.util.Locale;
 
 /**
- * What every contestant has to bear.
+ * How many requests the callers make.
  *
- * @param inFlight the numbers of commands under way, each measured for itself
- * @param size the bytes of a command
- * @param seconds how long each number is measured
- * @param warm the commands before the first measurement
- * @param warmSeconds how long commands are sent before the first measurement, if so many take less
+ * @param arrival what decides when the next request is made
+ * @param amount the requests in flight, or those that arrive in a second
  */
-record Load(List<Integer> inFlight, int size, int seconds, int warm, int warmSeconds) {
-    /** The arguments of a process that shall make this load. */
-    List<String> toArguments() {
-        String numbers = inFlight.stream().map(String::valueOf).collect(Collectors.joining(","));
-        return List.of(
-                numbers,
-                String.valueOf(size),
-                String.valueOf(seconds),
-                String.valueOf(warm),
-                String.valueOf(warmSeconds));
+public record Load(Arrival arrival, int amount) {
+    /** What each of the contestants takes at once with its defaults. */
+    public static final int MOST_IN_FLIGHT = 4_096;
+
+    /** What decides when the next request is made. */
+    public enum Arrival {
+        /** The answer to an earlier one. */
+        IN_FLIGHT,
+        /** Chance. */
+        RANDOM
     }
 
-    /** The load that {@link #toArguments} wrote down. */
-    static Load parse(List<String> arguments) {
-        return new Load(
-                Arrays.stream(arguments.get(0).split(",", -1))
-                        .map(Integer::valueOf)
-                        .toList(),
-                Integer.parseInt(arguments.get(1)),
-                Integer.parseInt(arguments.get(2)),
-                Integer.parseInt(arguments.get(3)),
-                Integer.parseInt(arguments.get(4)));
+    /** So many are under way at any moment. */
+    static Load inFlight(int number) {
+        return new Load(Arrival.IN_FLIGHT, number);
+    }
+
+    /** So many arrive in a second, on average. */
+    static Load random(int perSecond) {
+        return new Load(Arrival.RANDOM, perSecond);
+    }
+
+    /** The words for it in tables and sentences. */
+    String text() {
+        return String.format(
+                Locale.ROOT, "%,d %s", amount, arrival == Arrival.RANDOM ? "a second at random" : "in flight");
     }
 }

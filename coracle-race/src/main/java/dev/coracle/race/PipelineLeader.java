@@ -37,7 +37,7 @@ final class PipelineLeader {
     PipelineLeader(Place place) throws IOException, InterruptedException {
         log = new RingFile(place.folder().resolve("log"));
         for (int node = 1; node < Node.COUNT; node++) {
-            Socket follower = Loopback.connect(place.ports().get(node));
+            Socket follower = Loopback.connect(place.site().port(node));
             followers.add(follower);
             int number = node;
             Daemon.start("race-answers", () -> readAnswers(number, follower.getInputStream()));
@@ -45,7 +45,7 @@ final class PipelineLeader {
         Daemon.start("race-leader", this::lead);
     }
 
-    /** As {@link Node#propose}. */
+    /** As {@link Target#propose}. */
     CompletableFuture<?> propose(byte[] command) {
         CompletableFuture<@Nullable Void> answer = new CompletableFuture<>();
         queue.add(new Command(command, answer));

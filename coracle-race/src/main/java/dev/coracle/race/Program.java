@@ -3,15 +3,27 @@ package dev.coracle.race;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URISyntaxException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.stream.Stream;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.jar.Attributes;
+import java.util.jar.JarFile;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * What a contestant's process runs: a jar that names the libraries in the folder {@code lib} beside it. SOFAJRaft has a
  * jar of its own, since it does not run with the libraries of the others.
  */
 record Program(Path jar) {
+    /** Every contestant has the same heap: for all nodes together, or for each process. */
+    private static final List<String> SHARED_HEAP = List.of("-Xms1g", "-Xmx2g");
+
+    private static final List<String> OWN_HEAP = List.of("-Xms512m", "-Xmx1g");
+
+    private static final List<String> OPENS_FOR_AERON = List.of(
+            "--add-opens=java.base/jdk.internal.misc=ALL-UNNAMED", "--add-opens=java.base/java.util.zip=ALL-UNNAMED");
+
     /** The program of a contestant, as the build leaves it. */
     static Program of(Contestant contestant) {
         Path own = ownJar();
@@ -34,15 +46,33 @@ record Program(Path jar) {
         }
     }
 
-    /** The version of a library, which its file's name tells. */
+    /**
+     * The command that starts a {@link Trial}.
+     *
+     * @param nodes the numbers of its nodes, separated by commas
+     */
+    List<String> command(Contestant contestant, String nodes, Plan plan, Site site) {
+        List<String> command = new ArrayList<>();
+        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        command.addAll(plan.processes() ? OWN_HEAP : SHARED_HEAP);
+        if (contestant == Contestant.AERON) {
+            command.addAll(OPENS_FOR_AERON);
+        }
+        // Native libraries are unpacked there, by some for each start anew.
+        command.add("-Djava.io.tmpdir=" + site.folder());
+        command.addAll(List.of("-cp", jar.toString(), Trial.class.getName()));
+        command.addAll(List.of(contestant.name(), nodes, String.valueOf(plan.size())));
+        command.addAll(site.toArguments());
+        return command;
+    }
+
+    /** The version of a library that the jar names. The folder may still hold others, from earlier builds. */
     String version(String artifact) {
-        String prefix = artifact + "-";
-        try (Stream<Path> files = Files.list(jar.resolveSibling("lib"))) {
-            return files.map(file -> file.getFileName().toString())
-                    .filter(name -> name.matches("\\Q" + prefix + "\\E[0-9].*\\.jar"))
-                    .map(name -> name.substring(prefix.length(), name.length() - ".jar".length()))
-                    .findFirst()
-                    .orElse("(unknown version)");
+        try (JarFile file = new JarFile(jar.toFile())) {
+            String libraries = file.getManifest().getMainAttributes().getValue(Attributes.Name.CLASS_PATH);
+            Matcher library = Pattern.compile("lib/" + Pattern.quote(artifact) + "-([0-9]\\S*)\\.jar")
+                    .matcher(libraries);
+            return library.find() ? library.group(1) : "(unknown version)";
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -1,125 +1,119 @@
 package dev.coracle.race;
 
-import dev.coracle.benchmarks.Machine;
-import java.io.PrintWriter;
+import static dev.coracle.race.Report.format;
+
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 
-/** The results as Markdown that can be read as it stands. */
-final class ResultTable {
-    private static final List<String> HEAD = List.of(
-            "in flight",
-            "contestant",
-            "commands a second",
+/** The rates and latencies of a {@link Race}. */
+final class ResultTable implements Findings {
+    private static final List<String> FIGURES = List.of(
+            "requests a second",
             "p50 ms",
             "p99 ms",
             "p99.9 ms",
             "processor ms per 1,000",
+            "share of the leader's rate",
             "Coracle's rate / its");
 
-    /** The column of the names, which begins at the left. */
-    private static final int NAMES = 1;
-
+    private final Plan plan;
     private final Results results;
-    private final List<Contestant> contestants;
-    private final Load load;
-    private final int rounds;
-    private final boolean processes;
 
-    /** @param processes whether each node had a process of its own */
-    ResultTable(Results results, List<Contestant> contestants, Load load, int rounds, boolean processes) {
+    ResultTable(Plan plan, Results results) {
+        this.plan = plan;
         this.results = results;
-        this.contestants = contestants;
-        this.load = load;
-        this.rounds = rounds;
-        this.processes = processes;
     }
 
-    /** Writes how it was measured, the table, and what must be known about each line of it. */
-    void print(Machine machine, PrintWriter out) {
-        out.printf(
-                Locale.ROOT,
-                "%d durable nodes in %s over loopback, commands of %,d bytes, at least %,d of them and"
-                        + " %d s to warm up;%n"
-                        + "%s, %d s for each number in flight.%n",
-                Node.COUNT,
-                processes ? "processes of their own" : "one process",
-                load.size(),
-                load.warm(),
-                load.warmSeconds(),
-                rounds == 1 ? "one round" : "medians of " + rounds + " rounds",
-                load.seconds());
-        out.printf(
-                "%d cores, %s, %s, %s on %s.%n%n",
-                machine.cores(), machine.jvm(), machine.system(), machine.fileSystem(), machine.device());
-        printRows(out);
-        out.println();
-        for (Contestant contestant : contestants) {
-            out.printf("- %s: %s%s%n", contestant.title(), contestant.remark(), troubles(contestant));
+    @Override
+    public List<String> method() {
+        List<String> lines = new ArrayList<>();
+        lines.add(format(
+                "Medians of %d turn(s): %d round(s), each with new processes and %d turn(s); %d s for a row in a turn.",
+                plan.rounds() * plan.turns(), plan.rounds(), plan.turns(), plan.seconds()));
+        lines.add(
+                "A ratio compares the same turn, and Coracle's has its callers in the same place; the least and the greatest are in brackets.");
+        if (plan.mode() == Plan.Mode.SIDE_BY_SIDE) {
+            lines.add(format(
+                    "Contestants are stopped while another one runs, and get %d ms of the same load before each measurement.",
+                    Race.LEAD_IN.toMillis()));
         }
-        if (machine.isInMemory()) {
-            out.println();
-            out.println("NB: this file system is in memory, and an fdatasync costs nothing: choose another --dir");
+        if (plan.loads().stream().anyMatch(load -> load.arrival() == Load.Arrival.RANDOM)) {
+            lines.add(format(
+                    "The latency of a request that arrives at random counts from when it was due; at most %,d are in flight.",
+                    Load.MOST_IN_FLIGHT));
         }
-        out.flush();
+        return lines;
     }
 
-    private void printRows(PrintWriter out) {
-        List<List<String>> rows = new ArrayList<>();
-        rows.add(HEAD);
-        for (int inFlight : load.inFlight()) {
-            for (Contestant contestant : contestants) {
-                if (!results.samples(contestant, inFlight).isEmpty()) {
-                    rows.add(row(contestant, inFlight));
-                }
-            }
+    @Override
+    public MarkdownTable table() {
+        MarkdownTable table = new MarkdownTable(List.of("load", "request", "contestant", "callers"), FIGURES);
+        for (Cell cell : plan.cells()) {
+            String after = plan.warmSeconds().size() > 1 ? " after " + cell.afterSeconds() + " s" : "";
+            table.add(
+                    List.of(
+                            cell.load().text() + after,
+                            Titles.of(cell.request()),
+                            cell.contestant().title(),
+                            cell.callers().text()),
+                    figures(cell));
         }
-        int[] widths = new int[HEAD.size()];
-        for (List<String> row : rows) {
-            for (int column = 0; column < widths.length; column++) {
-                widths[column] = Math.max(widths[column], row.get(column).length());
-            }
-        }
-        List<String> rule = new ArrayList<>();
-        for (int column = 0; column < widths.length; column++) {
-            rule.add(column == NAMES ? "-".repeat(widths[column]) : "-".repeat(widths[column] - 1) + ":");
-        }
-        rows.add(1, rule);
-        for (List<String> row : rows) {
-            for (int column = 0; column < widths.length; column++) {
-                String alignment = column == NAMES ? "-" : "";
-                out.printf("| %" + alignment + widths[column] + "s ", row.get(column));
-            }
-            out.println("|");
-        }
+        return table;
     }
 
-    private List<String> row(Contestant contestant, int inFlight) {
-        double ratio = results.ratio(contestant, inFlight);
+    private List<String> figures(Cell cell) {
+        if (results.samples(cell).isEmpty()) {
+            return List.of(cell.exists() ? FAILED : NO_SUCH_CELL);
+        }
         return List.of(
-                format("%,d", inFlight),
-                contestant.title(),
-                format("%,.0f", results.median(contestant, inFlight, Sample::perSecond)),
-                format("%.2f", results.median(contestant, inFlight, Sample::p50Millis)),
-                format("%.2f", results.median(contestant, inFlight, Sample::p99Millis)),
-                format("%.2f", results.median(contestant, inFlight, Sample::p999Millis)),
-                format("%,.1f", results.median(contestant, inFlight, Sample::processorMicros)),
-                contestant == Contestant.CORACLE || Double.isNaN(ratio) ? "" : format("%.2f", ratio));
+                format("%,.0f", results.median(cell, Sample::perSecond)),
+                format("%.2f", results.median(cell, Sample::p50Millis)),
+                format("%.2f", results.median(cell, Sample::p99Millis)),
+                format("%.2f", results.median(cell, Sample::p999Millis)),
+                format("%,.1f", results.median(cell, Sample::processorMicros)),
+                ratio(cell, cell.atLeader()),
+                ratio(cell.ofCoracle(), cell));
     }
 
-    private static String format(String format, Object value) {
-        return String.format(Locale.ROOT, format, value);
+    /** Empty where it says nothing: the rate of requests that arrive at random is given, and no result. */
+    private String ratio(Cell dividend, Cell divisor) {
+        Spread ratio = results.ratio(dividend, divisor);
+        if (dividend.equals(divisor)
+                || dividend.load().arrival() == Load.Arrival.RANDOM
+                || Double.isNaN(ratio.median())) {
+            return "";
+        }
+        return format("%.2f (%.2f to %.2f)", ratio.median(), ratio.least(), ratio.most());
     }
 
-    /** What makes a contestant's numbers worth less, empty if nothing does. */
-    private String troubles(Contestant contestant) {
-        int finished = results.samples(contestant, load.inFlight().get(0)).size();
-        long failed = load.inFlight().stream()
-                .flatMap(inFlight -> results.samples(contestant, inFlight).stream())
-                .mapToLong(Sample::failed)
-                .sum();
-        return (finished < rounds ? format("; NB: it finished %d of the rounds", finished) : "")
-                + (failed > 0 ? format("; NB: %,d commands failed", failed) : "");
+    @Override
+    public List<String> troubles(Contestant contestant) {
+        List<String> troubles = new ArrayList<>();
+        List<Cell> cells = plan.cellsOf(contestant);
+        List<Sample> samples =
+                cells.stream().flatMap(cell -> results.samples(cell).stream()).toList();
+        int planned = cells.size() * plan.rounds() * plan.turns();
+        if (samples.size() < planned) {
+            troubles.add(format("it finished %,d of %,d measurements", samples.size(), planned));
+        }
+        long failed = samples.stream().mapToLong(Sample::failed).sum();
+        if (failed > 0) {
+            troubles.add(format("%,d requests failed", failed));
+        }
+        for (Cell cell : cells) {
+            long unsent =
+                    results.samples(cell).stream().mapToLong(Sample::unsent).sum();
+            if (unsent > 0) {
+                troubles.add(format(
+                        "it fell behind %s %s: %,d %ss were never sent, and the latencies grow with --seconds",
+                        cell.load().text(), cell.callers().text(), unsent, Titles.of(cell.request())));
+            }
+        }
+        if (results.leaderChanges(contestant) > 0) {
+            troubles.add(format(
+                    "its leader changed %d time(s), and the callers followed only afterwards",
+                    results.leaderChanges(contestant)));
+        }
+        return troubles;
     }
 }

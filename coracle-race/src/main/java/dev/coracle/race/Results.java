@@ -1,59 +1,62 @@
 package dev.coracle.race;
 
-import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.ToDoubleFunction;
 
-/** The samples of all rounds, and what they say in the middle. */
+/** The samples of all turns, and what they say in the middle. */
 final class Results {
-    private record Entry(int round, Contestant contestant, Sample sample) {}
+    private final Map<Cell, Map<Integer, Sample>> samples = new HashMap<>();
+    private final Map<Contestant, Integer> leaderChanges = new EnumMap<>(Contestant.class);
 
-    private final List<Entry> entries = new ArrayList<>();
-
-    /** Notes what a contestant did in a round. */
-    void add(int round, Contestant contestant, List<Sample> samples) {
-        samples.forEach(sample -> entries.add(new Entry(round, contestant, sample)));
+    /**
+     * Notes what was measured.
+     *
+     * @param turn counted through all rounds
+     */
+    void add(Cell cell, int turn, Sample sample) {
+        samples.computeIfAbsent(cell, absent -> new TreeMap<>()).put(turn, sample);
     }
 
-    /** The samples of a contestant with a number of commands in flight, one for each round in which it was measured. */
-    List<Sample> samples(Contestant contestant, int inFlight) {
-        return entries(contestant, inFlight).stream().map(Entry::sample).toList();
+    /** The samples of a cell, one for each turn in which it was measured. */
+    List<Sample> samples(Cell cell) {
+        return List.copyOf(byTurn(cell).values());
     }
 
-    /** The median over the rounds of one figure, NaN without a sample. */
-    double median(Contestant contestant, int inFlight, ToDoubleFunction<Sample> figure) {
-        return median(samples(contestant, inFlight).stream().mapToDouble(figure).toArray());
+    /** The median over the turns of one figure, NaN without a sample. */
+    double median(Cell cell, ToDoubleFunction<Sample> figure) {
+        return Spread.of(samples(cell).stream().mapToDouble(figure).toArray()).median();
     }
 
     /**
-     * How many times the rate of a contestant Coracle reached: the median of the rounds' ratios. The two runs of one round
-     * are minutes apart at most, so a machine that becomes slower changes their ratio less than their rates. NaN if no
-     * round has both.
+     * The rate of one cell divided by that of another, for each turn that has both. The two measurements of a turn are close
+     * in time, so a machine that becomes slower changes their ratio less than their rates.
      */
-    double ratio(Contestant contestant, int inFlight) {
-        List<Entry> own = entries(Contestant.CORACLE, inFlight);
-        return median(entries(contestant, inFlight).stream()
-                .flatMapToDouble(theirs -> own.stream()
-                        .filter(entry -> entry.round == theirs.round)
-                        .mapToDouble(entry -> entry.sample.perSecond() / theirs.sample.perSecond()))
+    Spread ratio(Cell dividend, Cell divisor) {
+        Map<Integer, Sample> divisors = byTurn(divisor);
+        return Spread.of(byTurn(dividend).entrySet().stream()
+                .mapToDouble(turn -> {
+                    Sample other = divisors.get(turn.getKey());
+                    return other == null ? Double.NaN : turn.getValue().perSecond() / other.perSecond();
+                })
+                .filter(Double::isFinite)
                 .toArray());
     }
 
-    private List<Entry> entries(Contestant contestant, int inFlight) {
-        return entries.stream()
-                .filter(entry -> entry.contestant == contestant && entry.sample.inFlight() == inFlight)
-                .toList();
+    private Map<Integer, Sample> byTurn(Cell cell) {
+        return samples.getOrDefault(cell, Map.of());
     }
 
-    /** The value in the middle, or the mean of the two that are; NaN without values. */
-    static double median(double... values) {
-        double[] sorted = values.clone();
-        Arrays.sort(sorted);
-        int half = sorted.length / 2;
-        if (sorted.length == 0) {
-            return Double.NaN;
-        }
-        return sorted.length % 2 == 1 ? sorted[half] : (sorted[half - 1] + sorted[half]) / 2;
+    /** Notes how often a contestant changed its leader under load in a round. */
+    void addLeaderChanges(Contestant contestant, int changes) {
+        leaderChanges.merge(contestant, changes, Integer::sum);
+    }
+
+    /** How often it did in all rounds. */
+    int leaderChanges(Contestant contestant) {
+        return leaderChanges.getOrDefault(contestant, 0);
     }
 }

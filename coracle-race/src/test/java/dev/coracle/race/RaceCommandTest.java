@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -25,11 +24,28 @@ class RaceCommandTest {
             --warm-seconds=3601 | --warm-seconds: 3601 must be from 0 to 3600; 15 have
             --warm=-1           | --warm: -1 must be from 0 to 10000000; 100000 have
             --only=coracle,oar  | Invalid value for option '--only' (NAME): 'oar' must be one of coracle, jraft,
+            --turns=0           | --turns: 0 must be from 1 to 100; more turns
+            --rate=5,0          | --rate: 0 must be from 1 to 1000000; one thread
+            --callers=any       | Invalid value for option '--callers' (PLACE): 'any' must be one of leader, follower, client
+            --aeron-idle=nap    | Invalid value for option '--aeron-idle': 'nap' must be one of yield, backoff, sleep, spin
             """)
     void anOptionBeyondItsRangeIsRefusedByNameValueRuleAndAdvice(String argument, String message) {
         assertThat(run(argument)).isEqualTo(2);
         assertThat(err.toString()).startsWith(message);
         assertThat(out.toString()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            --turns=5                      | --turns: 5 must be left out for ratis, which steps down
+            --failover --callers=leader    | --callers: leader must be follower or client with --failover; callers
+            --failover --in-flight=1,64    | --in-flight: 1,64 must be left out with --failover, which
+            --failover --warm-seconds=1,2  | --warm-seconds: 1,2 must be one number with --failover; a cluster
+            --only=aeron --callers=leader  | --only: aeron must name a contestant that has such callers, requests and loads: for aeron,
+            """)
+    void optionsThatDoNotFitEachOtherAreRefused(String arguments, String message) {
+        assertThat(run(arguments.split(" ", -1))).isEqualTo(2);
+        assertThat(err.toString()).startsWith(message);
     }
 
     @Test
@@ -39,13 +55,6 @@ class RaceCommandTest {
         assertThat(run("--dir=" + missing)).isEqualTo(2);
         assertThat(err.toString())
                 .startsWith("--dir: " + missing + " must be a folder in which you may write; create it");
-    }
-
-    @Test
-    void aLoadComesBackFromItsArguments() {
-        Load load = new Load(List.of(1, 64), 128, 5, 100_000, 15);
-
-        assertThat(Load.parse(load.toArguments())).isEqualTo(load);
     }
 
     private int run(String... arguments) {

@@ -2,70 +2,57 @@ package dev.coracle.race;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ResultsTest {
-    private static final int IN_FLIGHT = 64;
+    private static final Cell JRAFT = new Cell(15, Load.inFlight(64), Request.WRITE, Contestant.JRAFT, Callers.CLIENT);
+    private static final Cell CORACLE = JRAFT.ofCoracle();
 
     private final Results results = new Results();
 
     @Test
     void theMedianIsTheValueInTheMiddleOrTheMeanOfTwo() {
-        assertThat(Results.median(3, 1, 100)).isEqualTo(3);
-        assertThat(Results.median(4, 1, 100, 2)).isEqualTo(3);
-        assertThat(Results.median()).isNaN();
+        assertThat(Spread.of(3, 1, 100)).isEqualTo(new Spread(3, 1, 100));
+        assertThat(Spread.of(4, 1, 100, 2).median()).isEqualTo(3);
+        assertThat(Spread.of().median()).isNaN();
     }
 
     @Test
-    void aFigureIsTheMedianOfItsRounds() {
-        add(1, Contestant.JRAFT, 10);
-        add(2, Contestant.JRAFT, 90);
-        add(3, Contestant.JRAFT, 20);
-        results.add(3, Contestant.JRAFT, List.of(sample(1, 7)));
+    void aFigureIsTheMedianOfItsTurns() {
+        add(1, JRAFT, 10);
+        add(2, JRAFT, 90);
+        add(3, JRAFT, 20);
+        add(3, JRAFT.atLeader(), 7);
 
-        assertThat(results.median(Contestant.JRAFT, IN_FLIGHT, Sample::perSecond))
-                .isEqualTo(20);
-        assertThat(results.median(Contestant.JRAFT, 1, Sample::perSecond)).isEqualTo(7);
-        assertThat(results.median(Contestant.RATIS, IN_FLIGHT, Sample::perSecond))
-                .isNaN();
+        assertThat(results.median(JRAFT, Sample::perSecond)).isEqualTo(20);
+        assertThat(results.median(JRAFT.atLeader(), Sample::perSecond)).isEqualTo(7);
+        assertThat(results.median(CORACLE, Sample::perSecond)).isNaN();
     }
 
     @Test
-    void aRatioComparesRunsOfTheSameRound() {
+    void aRatioComparesMeasurementsOfTheSameTurn() {
         // The machine becomes ten times slower, and the ratio stays.
-        add(1, Contestant.CORACLE, 3_000);
-        add(1, Contestant.JRAFT, 1_000);
-        add(2, Contestant.CORACLE, 2_000);
-        add(2, Contestant.JRAFT, 1_000);
-        add(3, Contestant.CORACLE, 250);
-        add(3, Contestant.JRAFT, 100);
+        add(1, CORACLE, 3_000);
+        add(1, JRAFT, 1_000);
+        add(2, CORACLE, 2_000);
+        add(2, JRAFT, 1_000);
+        add(3, CORACLE, 250);
+        add(3, JRAFT, 100);
 
-        assertThat(results.ratio(Contestant.JRAFT, IN_FLIGHT)).isEqualTo(2.5);
+        assertThat(results.ratio(CORACLE, JRAFT)).isEqualTo(new Spread(2.5, 2, 3));
     }
 
     @Test
-    void aRoundThatOneOfTheTwoDidNotFinishHasNoRatio() {
-        add(1, Contestant.CORACLE, 300);
-        add(2, Contestant.JRAFT, 100);
-        assertThat(results.ratio(Contestant.JRAFT, IN_FLIGHT)).isNaN();
+    void aTurnThatOneOfTheTwoDidNotFinishHasNoRatio() {
+        add(1, CORACLE, 300);
+        add(2, JRAFT, 100);
+        assertThat(results.ratio(CORACLE, JRAFT).median()).isNaN();
 
-        add(2, Contestant.CORACLE, 400);
-        assertThat(results.ratio(Contestant.JRAFT, IN_FLIGHT)).isEqualTo(4);
+        add(2, CORACLE, 400);
+        assertThat(results.ratio(CORACLE, JRAFT).median()).isEqualTo(4);
     }
 
-    @Test
-    void aSampleComesBackFromItsLine() {
-        Sample sample = new Sample(1_024, 41_234.5, 0.125, 1.5, 20, 33.25, 7);
-
-        assertThat(Sample.parse(sample.toLine())).isEqualTo(sample);
-    }
-
-    private void add(int round, Contestant contestant, double perSecond) {
-        results.add(round, contestant, List.of(sample(IN_FLIGHT, perSecond)));
-    }
-
-    private static Sample sample(int inFlight, double perSecond) {
-        return new Sample(inFlight, perSecond, 1, 2, 3, 4, 0);
+    private void add(int turn, Cell cell, double perSecond) {
+        results.add(cell, turn, new Sample(100, perSecond, 1, 2, 3, 4, 0, 0));
     }
 }

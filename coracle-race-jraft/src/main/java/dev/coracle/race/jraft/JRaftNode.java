@@ -8,25 +8,44 @@ import com.alipay.sofa.jraft.option.NodeOptions;
 import com.alipay.sofa.jraft.option.RaftOptions;
 import dev.coracle.race.Node;
 import dev.coracle.race.Place;
+import dev.coracle.race.Site;
+import dev.coracle.race.Timeouts;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** SOFAJRaft with its default log storage, RocksDB, and its default options. */
 public final class JRaftNode implements Node {
     private static final String GROUP = "race";
+    private static final int POLL_MILLIS = 10;
 
     private final com.alipay.sofa.jraft.Node node;
 
     /** Starts the node. */
-    public JRaftNode(Place place) {
-        List<PeerId> peers = place.ports().stream()
-                .map(port -> new PeerId("127.0.0.1", port))
+    public JRaftNode(Place place) throws InterruptedException {
+        List<PeerId> peers = peers(place.site());
+        RaftGroupService service =
+                new RaftGroupService(GROUP, peers.get(place.number()), options(peers, place.folder()));
+        node = service.start();
+        service.getRpcServer().registerProcessor(new CommandProcessor(node));
+        if (place.site().timeouts() == Timeouts.LONG) {
+            // Not before the first election, which waits for the timeout too.
+            while (node.getLeaderId() == null) {
+                Thread.sleep(POLL_MILLIS);
+            }
+            node.resetElectionTimeoutMs((int) Timeouts.PAUSE.toMillis());
+        }
+    }
+
+    /** All nodes, by their numbers. */
+    static List<PeerId> peers(Site site) {
+        return IntStream.range(0, COUNT)
+                .mapToObj(node -> new PeerId(Site.HOST, site.port(node)))
                 .toList();
-        node = new RaftGroupService(GROUP, peers.get(place.number()), options(peers, place.folder())).start();
     }
 
     private static NodeOptions options(List<PeerId> peers, Path folder) {
@@ -35,6 +54,8 @@ public final class JRaftNode implements Node {
         raft.setSync(true);
         NodeOptions options = new NodeOptions();
         options.setRaftOptions(raft);
+        // The default too.
+        options.setElectionTimeoutMs((int) Timeouts.ELECTION.toMillis());
         options.setInitialConf(new Configuration(peers));
         options.setFsm(new CountingMachine());
         options.setLogUri(folder.resolve("log").toString());

@@ -2,6 +2,8 @@ package dev.coracle.race.microraft;
 
 import dev.coracle.race.Node;
 import dev.coracle.race.Place;
+import dev.coracle.race.Timeouts;
+import io.microraft.RaftConfig;
 import io.microraft.RaftEndpoint;
 import io.microraft.RaftNode;
 import io.microraft.persistence.RaftStore;
@@ -28,10 +30,15 @@ abstract class MicroRaftNode implements Node {
         SocketTransport transport = new SocketTransport(place.port());
         for (int other = 0; other < COUNT; other++) {
             if (other != place.number()) {
-                transport.connect(endpoints.get(other), place.ports().get(other));
+                transport.connect(endpoints.get(other), place.site().port(other));
             }
         }
+        RaftConfig.RaftConfigBuilder config = RaftConfig.newBuilder();
+        if (place.site().timeouts() == Timeouts.LONG) {
+            config.setLeaderHeartbeatTimeoutSecs(Timeouts.PAUSE.toSeconds());
+        }
         node = RaftNode.newBuilder()
+                .setConfig(config.build())
                 .setGroupId(Messages.GROUP)
                 .setLocalEndpoint(endpoints.get(place.number()))
                 .setInitialGroupMembers(endpoints)

@@ -2,6 +2,8 @@ package dev.coracle.race.ratis;
 
 import dev.coracle.race.Node;
 import dev.coracle.race.Place;
+import dev.coracle.race.Site;
+import dev.coracle.race.Timeouts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -21,6 +23,7 @@ import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
@@ -31,7 +34,7 @@ public final class RatisNode implements Node {
     private static final RaftGroupId GROUP = RaftGroupId.valueOf(new UUID(0, 1));
 
     /** The default of 150 ms makes a busy machine elect a new leader while it is measured. */
-    private static final int ELECTION_MILLIS = 1_000;
+    private static final long ELECTION_MILLIS = Timeouts.ELECTION.toMillis();
 
     private final ClientId client = ClientId.randomId();
     private final AtomicLong calls = new AtomicLong();
@@ -39,19 +42,29 @@ public final class RatisNode implements Node {
 
     /** Starts the node. */
     public RatisNode(Place place) throws IOException {
-        List<RaftPeer> peers = IntStream.range(0, COUNT)
-                .mapToObj(node -> RaftPeer.newBuilder()
-                        .setId("node-" + node)
-                        .setAddress(place.address(node))
-                        .build())
-                .toList();
         server = RaftServer.newBuilder()
-                .setServerId(peers.get(place.number()).getId())
-                .setGroup(RaftGroup.valueOf(GROUP, peers))
+                .setServerId(id(place.number()))
+                .setGroup(group(place.site()))
                 .setProperties(properties(place.folder(), place.port()))
                 .setStateMachine(new CountingMachine())
                 .build();
         server.start();
+    }
+
+    /** The group of all nodes. */
+    static RaftGroup group(Site site) {
+        return RaftGroup.valueOf(
+                GROUP,
+                IntStream.range(0, COUNT)
+                        .mapToObj(node -> RaftPeer.newBuilder()
+                                .setId(id(node))
+                                .setAddress(site.address(node))
+                                .build())
+                        .toList());
+    }
+
+    private static RaftPeerId id(int node) {
+        return RaftPeerId.valueOf("node-" + node);
     }
 
     private static RaftProperties properties(Path folder, int port) {
@@ -91,7 +104,8 @@ public final class RatisNode implements Node {
         }
     }
 
-    private static RaftClientReply successful(RaftClientReply reply) {
+    /** Returns the reply, or throws the failure that it reports. */
+    static RaftClientReply successful(RaftClientReply reply) {
         if (!reply.isSuccess()) {
             throw new CompletionException(reply.getException());
         }

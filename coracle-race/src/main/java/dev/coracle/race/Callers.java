@@ -1,0 +1,22 @@
+package dev.coracle.race;
+
+/** Where the callers are. */
+enum Callers {
+    /** In the leader's process, and they call its node. */
+    LEADER("at the leader"),
+    /** In a follower's process, and they call its node, which forwards. */
+    FOLLOWER("at a follower"),
+    /** They call the implementation's client, which reaches the nodes over loopback. */
+    CLIENT("in a client");
+
+    private final String text;
+
+    Callers(String text) {
+        this.text = text;
+    }
+
+    /** The words for it in tables and sentences. */
+    String text() {
+        return text;
+    }
+}

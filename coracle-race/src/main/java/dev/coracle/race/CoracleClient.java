@@ -1,0 +1,30 @@
+package dev.coracle.race;
+
+import dev.coracle.Codec;
+import dev.coracle.RaftClient;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/** Coracle's client with its defaults. */
+public final class CoracleClient implements Target {
+    private final RaftClient<byte[], @Nullable Void> client;
+
+    /** Opens the client. */
+    public CoracleClient(Site site) {
+        client = RaftClient.builder(Codec.bytes(), Codec.nothing())
+                .addresses(
+                        IntStream.range(0, Node.COUNT).mapToObj(site::address).toList())
+                .open();
+    }
+
+    @Override
+    public CompletableFuture<?> propose(byte[] command) {
+        return client.propose(command);
+    }
+
+    @Override
+    public CompletableFuture<?> read(byte[] query) {
+        return client.query(query);
+    }
+}

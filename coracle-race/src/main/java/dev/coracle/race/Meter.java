@@ -1,0 +1,107 @@
+package dev.coracle.race;
+
+import dev.coracle.benchmarks.ClosedLoop;
+import dev.coracle.benchmarks.DiskProbe;
+import dev.coracle.benchmarks.OpenLoop;
+import dev.coracle.benchmarks.Waiter;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** The callers of one measurement: one thread that makes a load and takes its {@link Sample}. */
+final class Meter {
+    private static final int FIRST_ANSWER_SECONDS = 20;
+    private static final int RETRY_MILLIS = 10;
+
+    private final Supplier<CompletableFuture<?>> request;
+    private @Nullable Throwable firstFailure;
+
+    /** @param request makes one request */
+    Meter(Supplier<CompletableFuture<?>> request) {
+        this.request = request;
+    }
+
+    /** Measures the disk alone. */
+    static Sample measureDisk(Path folder) throws IOException {
+        long processor = processorNanos();
+        DiskProbe.Syncs syncs = DiskProbe.measure(folder);
+        return Sample.of(syncs.perSecond(), syncs.latencies(), processorNanos() - processor, 0, 0);
+    }
+
+    /** Makes a load for so long, and leaves nothing under way. */
+    Sample measure(Load load, long millis) throws InterruptedException {
+        awaitFirstAnswer();
+        long nanos = TimeUnit.MILLISECONDS.toNanos(millis);
+        Sample sample = switch (load.arrival()) {
+            case IN_FLIGHT -> measureInFlight(load.amount(), nanos);
+            case RANDOM -> measureRandom(load.amount(), nanos);
+        };
+        if (sample.answered() == 0 && firstFailure != null) {
+            throw new IllegalStateException("With " + load.text() + " all requests failed", firstFailure);
+        }
+        return sample;
+    }
+
+    /** A client may have to connect, and to find the leader. */
+    private void awaitFirstAnswer() throws InterruptedException {
+        long begin = System.nanoTime();
+        while (true) {
+            try {
+                request.get().join();
+                return;
+            } catch (CompletionException e) {
+                if (System.nanoTime() - begin > TimeUnit.SECONDS.toNanos(FIRST_ANSWER_SECONDS)) {
+                    throw new IllegalStateException("No request was answered in " + FIRST_ANSWER_SECONDS + " s", e);
+                }
+                Thread.sleep(RETRY_MILLIS);
+            }
+        }
+    }
+
+    private Sample measureInFlight(int inFlight, long nanos) {
+        ClosedLoop loop = new ClosedLoop(inFlight, request, failure -> {
+            onFailure(failure);
+            return false;
+        });
+        long processor = processorNanos();
+        ClosedLoop.Result result = loop.run(nanos);
+        processor = processorNanos() - processor;
+        loop.drain();
+        return Sample.of(result.perSecond(), result.latencies(), processor, result.failed(), 0);
+    }
+
+    private Sample measureRandom(int perSecond, long nanos) throws InterruptedException {
+        OpenLoop loop = new OpenLoop(
+                OpenLoop.poisson(perSecond, new SplittableRandom()),
+                Load.MOST_IN_FLIGHT,
+                request,
+                this::onFailure,
+                Waiter.REAL);
+        long processor = processorNanos();
+        OpenLoop.Result result = loop.run(nanos);
+        processor = processorNanos() - processor;
+        return Sample.of(result.perSecond(), result.latencies(), processor, result.failed(), result.unsent());
+    }
+
+    /** Failures are counted, and none ends the measurement. */
+    private void onFailure(Throwable failure) {
+        if (firstFailure == null) {
+            firstFailure = failure;
+        }
+    }
+
+    /** The processor time of the processes that have this one's parent. Those of other contestants are stopped. */
+    private static long processorNanos() {
+        return ProcessHandle.current().parent().stream()
+                .flatMap(ProcessHandle::children)
+                .flatMap(process -> process.info().totalCpuDuration().stream())
+                .mapToLong(Duration::toNanos)
+                .sum();
+    }
+}

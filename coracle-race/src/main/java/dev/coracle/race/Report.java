@@ -1,0 +1,61 @@
+package dev.coracle.race;
+
+import dev.coracle.benchmarks.Machine;
+import java.io.PrintWriter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Collectors;
+
+/** The end of a race as Markdown that can be read as it stands: method, machine, table, and remarks on the contestants. */
+final class Report {
+    private Report() {}
+
+    /** Writes the report. */
+    static void print(Plan plan, Machine machine, Findings findings, PrintWriter out) {
+        out.println(setting(plan));
+        findings.method().forEach(out::println);
+        out.printf(
+                "%d cores, %s, %s, %s on %s.%n%n",
+                machine.cores(), machine.jvm(), machine.system(), machine.fileSystem(), machine.device());
+        findings.table().print(out);
+        out.println();
+        for (Contestant contestant : plan.contestants()) {
+            out.printf("- %s: %s%n", contestant.title(), String.join("; ", remarks(plan, findings, contestant)));
+        }
+        if (machine.isInMemory()) {
+            out.println();
+            out.println("NB: this file system is in memory, and an fdatasync costs nothing: choose another --dir");
+        }
+        out.flush();
+    }
+
+    private static String setting(Plan plan) {
+        boolean hasClient = plan.callers().contains(Callers.CLIENT);
+        return format(
+                "%d durable nodes%s in %s over loopback, requests of %,d bytes, at least %,d of them and %s s to warm up.",
+                Node.COUNT,
+                hasClient ? " and a client" : "",
+                plan.processes() ? "processes of their own" : "one process",
+                plan.size(),
+                plan.warm(),
+                plan.warmSeconds().stream().map(String::valueOf).collect(Collectors.joining(" s, then ")));
+    }
+
+    private static List<String> remarks(Plan plan, Findings findings, Contestant contestant) {
+        List<String> remarks = new ArrayList<>(List.of(contestant.remark()));
+        if (contestant == Contestant.AERON) {
+            remarks.add("idle strategy " + Titles.of(plan.aeronIdle()));
+        }
+        if (plan.cells().stream().anyMatch(cell -> cell.contestant() == contestant && !cell.exists())) {
+            remarks.add(contestant.scope());
+        }
+        findings.troubles(contestant).forEach(trouble -> remarks.add("NB: " + trouble));
+        return remarks;
+    }
+
+    /** Formats figures the same everywhere. */
+    static String format(String format, Object... values) {
+        return String.format(Locale.ROOT, format, values);
+    }
+}

@@ -1,0 +1,27 @@
+package dev.coracle.race;
+
+import java.util.Arrays;
+import java.util.Locale;
+import java.util.stream.Collectors;
+import picocli.CommandLine.TypeConversionException;
+
+/** The names that constants have in options and tables: {@code microraft-file} for {@code MICRORAFT_FILE}. */
+final class Titles {
+    private Titles() {}
+
+    /** The name of a constant. */
+    static String of(Enum<?> constant) {
+        return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+
+    /** The constant that an option names. */
+    static <E extends Enum<E>> E parse(Class<E> type, String title) {
+        for (E constant : type.getEnumConstants()) {
+            if (of(constant).equals(title)) {
+                return constant;
+            }
+        }
+        throw new TypeConversionException("'" + title + "' must be one of "
+                + Arrays.stream(type.getEnumConstants()).map(Titles::of).collect(Collectors.joining(", ")));
+    }
+}

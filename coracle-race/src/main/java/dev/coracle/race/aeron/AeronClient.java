@@ -1,0 +1,129 @@
+package dev.coracle.race.aeron;
+
+import dev.coracle.race.Node;
+import dev.coracle.race.Site;
+import dev.coracle.race.Target;
+import io.aeron.cluster.client.AeronCluster;
+import io.aeron.driver.MediaDriver;
+import io.aeron.logbuffer.Header;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.agrona.DirectBuffer;
+import org.agrona.ExpandableArrayBuffer;
+import org.agrona.concurrent.IdleStrategy;
+
+/**
+ * Aeron's client, with a media driver of its own. As Aeron is meant to be used, the caller's thread polls for answers: it does
+ * so while it waits for a future, and no future ends otherwise. A thread in between would take Aeron's time on a small machine.
+ */
+public final class AeronClient implements Target {
+    private static final long CONNECT_NANOS = TimeUnit.SECONDS.toNanos(30);
+    private static final long REQUEST_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    private final AeronCluster cluster;
+    private final IdleStrategy idle;
+    private final ExpandableArrayBuffer message = new ExpandableArrayBuffer();
+
+    /** In the order of their numbers, in which the answers come too. */
+    private final Queue<Answer> open = new ArrayDeque<>();
+
+    private long nextNumber;
+
+    /** Connects to the leader. */
+    public AeronClient(Site site) {
+        AeronSettings.setTimeouts(site);
+        idle = AeronSettings.idleStrategy(site);
+        MediaDriver driver = MediaDriver.launch(AeronSettings.driver(site, "client"));
+        cluster = AeronCluster.connect(new AeronCluster.Context()
+                .aeronDirectoryName(driver.aeronDirectoryName())
+                .ingressChannel(AeronSettings.INGRESS_CHANNEL)
+                .ingressEndpoints(IntStream.range(0, Node.COUNT)
+                        .mapToObj(node -> node + "=" + site.address(node))
+                        .collect(Collectors.joining(",")))
+                .egressChannel("aeron:udp?endpoint=" + Site.HOST + ":0")
+                .egressListener(this::onAnswer)
+                .messageTimeoutNs(CONNECT_NANOS));
+    }
+
+    /** The number of a command takes the place of its first eight bytes. */
+    @Override
+    public CompletableFuture<?> propose(byte[] command) {
+        Answer answer = new Answer(nextNumber++);
+        message.putBytes(0, command);
+        message.putLong(0, answer.number);
+        int length = Math.max(command.length, Long.BYTES);
+        if (cluster.offer(message, 0, length) < 0 && !offerAgain(length)) {
+            return CompletableFuture.failedFuture(new IOException("The cluster took no command in time"));
+        }
+        open.add(answer);
+        return answer;
+    }
+
+    /** The leader is behind, or dead: the poll also learns of a new one. */
+    private boolean offerAgain(int length) {
+        long begin = System.nanoTime();
+        while (System.nanoTime() - begin < REQUEST_NANOS) {
+            idle.idle(cluster.pollEgress());
+            if (cluster.offer(message, 0, length) >= 0) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    @SuppressWarnings("unused") // The parameters are those of Aeron's listener.
+    private void onAnswer(long session, long timestamp, DirectBuffer buffer, int offset, int length, Header header) {
+        long number = buffer.getLong(offset);
+        while (!open.isEmpty() && open.element().number <= number) {
+            Answer answer = open.remove();
+            if (answer.number == number) {
+                answer.complete(true);
+            } else {
+                answer.completeExceptionally(new IOException("A later command was answered first"));
+            }
+        }
+    }
+
+    /** A future that polls while somebody waits for it. */
+    private final class Answer extends CompletableFuture<Boolean> {
+        private final long number;
+
+        Answer(long number) {
+            this.number = number;
+        }
+
+        @Override
+        public Boolean join() {
+            if (!poll(REQUEST_NANOS)) {
+                completeExceptionally(new IOException("The cluster did not answer in time"));
+            }
+            return super.join();
+        }
+
+        @Override
+        public Boolean get(long timeout, TimeUnit unit)
+                throws InterruptedException, ExecutionException, TimeoutException {
+            poll(unit.toNanos(timeout));
+            return super.get(0, unit);
+        }
+
+        /** Tells whether the answer came within so long. */
+        private boolean poll(long nanos) {
+            if (isDone()) {
+                return true;
+            }
+            long begin = System.nanoTime();
+            do {
+                idle.idle(cluster.pollEgress());
+            } while (!isDone() && System.nanoTime() - begin < nanos);
+            return isDone();
+        }
+    }
+}

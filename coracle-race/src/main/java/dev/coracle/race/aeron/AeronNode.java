@@ -1,0 +1,85 @@
+package dev.coracle.race.aeron;
+
+import dev.coracle.race.Node;
+import dev.coracle.race.Place;
+import dev.coracle.race.Site;
+import io.aeron.archive.Archive;
+import io.aeron.archive.ArchiveThreadingMode;
+import io.aeron.cluster.ClusteredMediaDriver;
+import io.aeron.cluster.ConsensusModule;
+import io.aeron.cluster.service.ClusteredServiceContainer;
+import io.aeron.driver.MediaDriver;
+import java.io.File;
+import java.util.StringJoiner;
+
+/**
+ * Aeron Cluster with the fewest threads that it runs on by itself: media driver, archive, consensus module and service. It
+ * takes commands only from an {@link AeronClient}.
+ */
+public final class AeronNode implements Node {
+    /** The archive syncs the data of each write before it counts as recorded; by default it syncs nothing. */
+    private static final int SYNC_DATA = 1;
+
+    /** Which of a node's addresses is the archive's. Before it are those for clients, consensus, log and catch-up. */
+    private static final int ARCHIVE_ADDRESS = 4;
+
+    private static final String ANY_PORT = "aeron:udp?endpoint=" + Site.HOST + ":0";
+
+    private final CountingService service = new CountingService();
+
+    /** Starts the node. */
+    public AeronNode(Place place) {
+        Site site = place.site();
+        AeronSettings.setTimeouts(site);
+        MediaDriver.Context driver = AeronSettings.driver(site, "node-" + place.number());
+        File clusterFolder = place.folder().resolve("cluster").toFile();
+        ClusteredMediaDriver.launch(driver, archive(place), consensus(place).clusterDir(clusterFolder));
+        ClusteredServiceContainer.launch(new ClusteredServiceContainer.Context()
+                .aeronDirectoryName(driver.aeronDirectoryName())
+                .clusterDir(clusterFolder)
+                .idleStrategySupplier(() -> AeronSettings.idleStrategy(site))
+                .errorHandler(Throwable::printStackTrace)
+                .clusteredService(service));
+    }
+
+    private static Archive.Context archive(Place place) {
+        return new Archive.Context()
+                .archiveDir(place.folder().resolve("archive").toFile())
+                .controlChannel("aeron:udp?endpoint=" + place.site().address(place.number(), ARCHIVE_ADDRESS))
+                .replicationChannel(ANY_PORT)
+                .threadingMode(ArchiveThreadingMode.SHARED)
+                .idleStrategySupplier(() -> AeronSettings.idleStrategy(place.site()))
+                .fileSyncLevel(SYNC_DATA)
+                .catalogFileSyncLevel(SYNC_DATA);
+    }
+
+    private static ConsensusModule.Context consensus(Place place) {
+        return new ConsensusModule.Context()
+                .clusterMemberId(place.number())
+                .clusterMembers(members(place.site()))
+                .ingressChannel(AeronSettings.INGRESS_CHANNEL)
+                .logChannel("aeron:udp?term-length=16m")
+                .replicationChannel(ANY_PORT)
+                .idleStrategySupplier(() -> AeronSettings.idleStrategy(place.site()))
+                .errorHandler(Throwable::printStackTrace)
+                .fileSyncLevel(SYNC_DATA);
+    }
+
+    /** For each node its number and its addresses. */
+    private static String members(Site site) {
+        StringJoiner members = new StringJoiner("|");
+        for (int node = 0; node < COUNT; node++) {
+            StringJoiner member = new StringJoiner(",").add(String.valueOf(node));
+            for (int which = 0; which <= ARCHIVE_ADDRESS; which++) {
+                member.add(site.address(node, which));
+            }
+            members.add(member.toString());
+        }
+        return members.toString();
+    }
+
+    @Override
+    public boolean isLeading() {
+        return service.isLeading();
+    }
+}

@@ -1,0 +1,80 @@
+package dev.coracle.race.aeron;
+
+import dev.coracle.race.Site;
+import dev.coracle.race.Timeouts;
+import io.aeron.driver.MediaDriver;
+import io.aeron.driver.MinMulticastFlowControlSupplier;
+import io.aeron.driver.ThreadingMode;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.agrona.concurrent.BackoffIdleStrategy;
+import org.agrona.concurrent.BusySpinIdleStrategy;
+import org.agrona.concurrent.IdleStrategy;
+import org.agrona.concurrent.SleepingIdleStrategy;
+import org.agrona.concurrent.YieldingIdleStrategy;
+
+/** What Aeron's nodes and its client have in common. */
+final class AeronSettings {
+    /** From the client to the leader. */
+    static final String INGRESS_CHANNEL = "aeron:udp?term-length=1m";
+
+    /** A datagram on loopback may be larger than the default, which is made for Ethernet. */
+    private static final int MTU_BYTES = 8_192;
+
+    private static final long SLEEP_NANOS = TimeUnit.MICROSECONDS.toNanos(50);
+
+    /** The timeouts after which one part of Aeron gives another up. */
+    private static final List<String> LIVENESS = List.of(
+            "aeron.client.liveness.timeout",
+            "aeron.image.liveness.timeout",
+            "aeron.publication.connection.timeout",
+            "aeron.flow.control.receiver.timeout",
+            "aeron.archive.connect.timeout",
+            "aeron.cluster.leader.heartbeat.timeout");
+
+    /** Those that Aeron requires to be longer than one of the above. */
+    private static final List<String> BEYOND_LIVENESS =
+            List.of("aeron.publication.unblock.timeout", "aeron.cluster.startup.canvass.timeout");
+
+    private AeronSettings() {}
+
+    /** Sets the timeouts for this process, before any part of Aeron is made. */
+    static void setTimeouts(Site site) {
+        // The client sends no keepalives between measurements.
+        set("aeron.cluster.session.timeout", Timeouts.PAUSE.toNanos());
+        if (site.timeouts() == Timeouts.EQUAL) {
+            // The first is how long a follower waits for its leader, 10 s by default; the second limits a ballot.
+            set("aeron.cluster.leader.heartbeat.timeout", Timeouts.ELECTION.toNanos());
+            set("aeron.cluster.election.timeout", Timeouts.ELECTION.toNanos());
+        } else if (site.timeouts() == Timeouts.LONG) {
+            LIVENESS.forEach(property -> set(property, Timeouts.PAUSE.toNanos()));
+            BEYOND_LIVENESS.forEach(property -> set(property, 2 * Timeouts.PAUSE.toNanos()));
+            set("aeron.driver.timeout", Timeouts.PAUSE.toMillis());
+        }
+    }
+
+    private static void set(String property, long value) {
+        System.setProperty(property, String.valueOf(value));
+    }
+
+    /** A media driver with one thread, and its buffers in a folder of this name in memory. */
+    static MediaDriver.Context driver(Site site, String name) {
+        return new MediaDriver.Context()
+                .aeronDirectoryName(site.memory().resolve(name).toString())
+                .threadingMode(ThreadingMode.SHARED)
+                .sharedIdleStrategy(idleStrategy(site))
+                // As in Aeron's sample of a cluster: the log is sent no faster than the slowest follower takes it.
+                .multicastFlowControlSupplier(new MinMulticastFlowControlSupplier())
+                .mtuLength(MTU_BYTES);
+    }
+
+    /** An idle strategy for one thread. */
+    static IdleStrategy idleStrategy(Site site) {
+        return switch (site.aeronIdle()) {
+            case YIELD -> new YieldingIdleStrategy();
+            case BACKOFF -> new BackoffIdleStrategy();
+            case SLEEP -> new SleepingIdleStrategy(SLEEP_NANOS);
+            case SPIN -> new BusySpinIdleStrategy();
+        };
+    }
+}

@@ -1,0 +1,33 @@
+package dev.coracle.race.ratis;
+
+import dev.coracle.race.Load;
+import dev.coracle.race.Site;
+import dev.coracle.race.Target;
+import java.util.concurrent.CompletableFuture;
+import org.apache.ratis.client.RaftClient;
+import org.apache.ratis.client.RaftClientConfigKeys;
+import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.protocol.Message;
+import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
+
+/** The asynchronous client of Apache Ratis, with room for all that the race has in flight. */
+public final class RatisClient implements Target {
+    private final RaftClient client;
+
+    /** Opens the client. */
+    public RatisClient(Site site) {
+        RaftProperties properties = new RaftProperties();
+        RaftClientConfigKeys.Async.setOutstandingRequestsMax(properties, Load.MOST_IN_FLIGHT);
+        client = RaftClient.newBuilder()
+                .setRaftGroup(RatisNode.group(site))
+                .setProperties(properties)
+                .build();
+    }
+
+    @Override
+    public CompletableFuture<?> propose(byte[] command) {
+        return client.async()
+                .send(Message.valueOf(UnsafeByteOperations.unsafeWrap(command)))
+                .thenApply(RatisNode::successful);
+    }
+}
