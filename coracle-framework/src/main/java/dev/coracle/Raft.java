@@ -310,8 +310,8 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
 
     /**
      * Lets this member ask for votes now. Whether it wins shows in {@link #leader}. Nothing happens within an election
-     * timeout after it has heard from a leader, who counts on that ({@link Consistency#LEASE}), or has started again; to
-     * change a leader that is well, use {@link #transferLeadership}.
+     * timeout after it has heard from a leader that may count on that ({@link Consistency#LEASE}) or still accepts its
+     * connections, or after it has started again; to change a leader that is well, use {@link #transferLeadership}.
      */
     public void campaign() {
         RaftNode node = engine.node().get();

@@ -13,27 +13,30 @@ import java.util.stream.Stream;
  * <p>That is only a hint, since a proxy or a firewall does the same to a living leader. Safety rests on {@link
  * FollowerPromise#maybeRelease}, and the pre-vote keeps a minority from deposing a leader that the others still hear.
  *
- * <p>After one step of silence the follower forgets its leader, and so grants pre-votes. Then the voters campaign one step
- * apart, in the order of their ids. They repeat that, since the voter with the newest log may have been too early for the
- * others. If the term does not change, or the votes are split, the usual election timeout follows.
+ * <p>Time is divided into slots. After a slot without messages from the leader, the follower forgets it, and so grants
+ * pre-votes. Then each voter campaigns in a slot of its own, in the order of their ids. They repeat that, since the voter with
+ * the newest log may have been too early for the others. Where messages take longer than a slot, campaigns overlap; a voter
+ * that grants a pre-vote to a lower id therefore gives its own campaign up. If all this fails, the election timeout follows.
  */
 final class Failover {
-    private static final int STEPS_PER_ELECTION_TIMEOUT = 50;
+    private static final int SLOTS_PER_ELECTION_TIMEOUT = 50;
 
-    /** Messages of a dead leader may still be queued. A leader that is heard for more steps than this is alive. */
-    private static final int MAX_LATE_STEPS = 10;
+    /** Messages of a dead leader may still be queued. A leader that is heard for more slots than this is alive. */
+    private static final int MAX_LATE_SLOTS = 10;
 
     private static final int MAX_CAMPAIGNS = 3;
 
     private enum State {
         IDLE,
         AWAITING_SILENCE,
-        CAMPAIGNING
+        CAMPAIGNING,
+        /** A voter with a lower id campaigns. Ends before this node's election timer can fire. */
+        YIELDING
     }
 
     private final long id;
     private final boolean enabled;
-    private final long stepNanos;
+    private final long slotNanos;
     private final RawNode raw;
     private final Standing standing;
     private final FollowerPromise promise;
@@ -45,15 +48,15 @@ final class Failover {
     private long term;
     private long refusedNanos;
     private long dueNanos;
-
-    // Valid while campaigning.
-    private long roundNanos;
     private int campaigns;
+
+    /** The time between two campaigns of this node. */
+    private long roundNanos;
 
     Failover(NodeConfig config, RawNode raw, Standing standing, FollowerPromise promise, Health health) {
         this.id = config.id;
         this.enabled = config.fastFailover && config.preVote && config.checkQuorum;
-        this.stepNanos = Math.max(1, config.tickNanos * config.electionTicks / STEPS_PER_ELECTION_TIMEOUT);
+        this.slotNanos = Math.max(1, config.tickNanos * config.electionTicks / SLOTS_PER_ELECTION_TIMEOUT);
         this.raw = raw;
         this.standing = standing;
         this.promise = promise;
@@ -64,33 +67,44 @@ final class Failover {
         if (enabled && peer == raw.leader() && peer != id) {
             state = State.AWAITING_SILENCE;
             term = raw.term();
+            campaigns = 0;
             refusedNanos = nowNanos;
-            dueNanos = nowNanos + stepNanos;
+            dueNanos = nowNanos + slotNanos;
         }
     }
 
     /** Called in each turn that has renewed the promise. */
     void leaderHeard(long nowNanos) {
-        if (state == State.AWAITING_SILENCE && nowNanos - refusedNanos < MAX_LATE_STEPS * stepNanos) {
-            dueNanos = nowNanos + stepNanos;
+        if (state == State.AWAITING_SILENCE && nowNanos - refusedNanos < MAX_LATE_SLOTS * slotNanos) {
+            dueNanos = nowNanos + slotNanos;
         } else {
             state = State.IDLE;
         }
     }
 
-    /** Lets another voter's campaign finish first. */
-    void received(Message message, long nowNanos) {
-        if (state == State.CAMPAIGNING && message instanceof Message.PreVote && dueNanos - nowNanos < stepNanos) {
-            dueNanos = nowNanos + stepNanos;
+    /** Called for each message that leaves. */
+    void sent(Message message, long nowNanos) {
+        if (state == State.CAMPAIGNING && grantsPreVote(message) && Long.compareUnsigned(message.to(), id) < 0) {
+            state = State.YIELDING;
+            dueNanos = nowNanos + SLOTS_PER_ELECTION_TIMEOUT / 2 * slotNanos;
         }
     }
 
-    /** Takes the next step if it is due. Called in each turn, after the messages. */
+    /** Tells whether a received message would let a campaign go on that this node has given up. */
+    boolean ignores(Message message) {
+        return state == State.YIELDING && grantsPreVote(message);
+    }
+
+    private static boolean grantsPreVote(Message message) {
+        return message instanceof Message.PreVoteReply reply && !reply.reject();
+    }
+
+    /** Does what is due. Called in each turn, after the messages. */
     void advance(long nowNanos) {
         if (restNanos(nowNanos) > 0) {
             return;
         }
-        if (raw.term() != term) {
+        if (raw.term() != term || state == State.YIELDING || campaigns == MAX_CAMPAIGNS) {
             state = State.IDLE;
         } else if (state == State.AWAITING_SILENCE) {
             forgetLeader(nowNanos);
@@ -114,9 +128,8 @@ final class Failover {
                 .toList();
         if (candidates.contains(id)) {
             state = State.CAMPAIGNING;
-            dueNanos = nowNanos + (1 + candidates.indexOf(id)) * stepNanos;
-            roundNanos = (1 + candidates.size()) * stepNanos;
-            campaigns = 0;
+            dueNanos = nowNanos + (1 + candidates.indexOf(id)) * slotNanos;
+            roundNanos = (1 + candidates.size()) * slotNanos;
         }
     }
 
@@ -125,12 +138,10 @@ final class Failover {
             raw.campaign();
         }
         dueNanos = nowNanos + roundNanos;
-        if (++campaigns == MAX_CAMPAIGNS) {
-            state = State.IDLE;
-        }
+        campaigns++;
     }
 
-    /** The time until the next step; {@link Long#MAX_VALUE} if none is planned. */
+    /** The time until something is due; {@link Long#MAX_VALUE} if nothing is planned. */
     long restNanos(long nowNanos) {
         return state == State.IDLE ? Long.MAX_VALUE : Math.max(0, dueNanos - nowNanos);
     }

@@ -76,7 +76,10 @@ final class Lease {
         return !onDemand || (demanded && beganNanos - demandedNanos < lengthNanos);
     }
 
-    /** Tells whether a heartbeat that is sent now gets a waiver: the lease of the last round that may count has ended. */
+    /**
+     * Tells whether a heartbeat that is sent now gets a waiver. A round may begin up to one length after the last demand, and
+     * its lease lasts for one more.
+     */
     boolean maybeWaive() {
         long nowNanos = now();
         if (!onDemand || (isPossible() && demanded && nowNanos - demandedNanos < 2 * lengthNanos)) {

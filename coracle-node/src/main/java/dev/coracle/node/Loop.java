@@ -206,6 +206,7 @@ final class Loop extends NodeAgent {
         if (room) {
             work += tick(nowNanos) + takeFetched() + takeMessages();
         }
+        // Also without room, or it would stay due and keep the thread busy. A pre-vote needs no write.
         failover.advance(nowNanos);
         work += takeRequests(nowNanos);
         boolean lingers =
@@ -478,9 +479,9 @@ final class Loop extends NodeAgent {
                     && !proposesWhatSomeIgnore(message)
                     && !isAnsweredFromLease(message)
                     && !candidacy.declines(message)
+                    && !failover.ignores(message)
                     && !promise.forbidsVote(message)) {
                 raw.step(candidacy.incoming(LeaseWaiver.removeFrom(message)));
-                failover.received(message, turnNanos);
                 if (promise.hear(message)) {
                     heard = true;
                     readiness.heard(message);
@@ -833,6 +834,7 @@ final class Loop extends NodeAgent {
         transport.send(group, outgoing(message));
         sent = true;
         peers.sent(message, turnNanos);
+        failover.sent(message, turnNanos);
         if (message instanceof Message.Heartbeat) {
             sendNote(message.to(), notes.forFollower(message.to()));
         } else if (message instanceof Message.HeartbeatReply) {

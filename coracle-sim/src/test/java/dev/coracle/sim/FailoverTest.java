@@ -117,6 +117,20 @@ class FailoverTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {3, 5})
+    void distantVotersDoNotSplitTheirVotes(int size) {
+        for (long seed = 1; seed <= 20; seed++) {
+            start(seed, size);
+            long delayNanos = (20 + 3 * seed) * TICK / 100;
+            cluster.network().setDelay(delayNanos, delayNanos);
+            cluster.crash(leader);
+            followers().forEach(this::refuse);
+            assertThat(electsWithin(BEFORE_TIMEOUT)).as("seed %d", seed).isTrue();
+            assertThat(cluster.node(cluster.leader()).view().term()).isEqualTo(term + 1);
+        }
+    }
+
     @Test
     void messagesThatADeadLeaderHadSentDoNotPreventIt() {
         start(1, 3);

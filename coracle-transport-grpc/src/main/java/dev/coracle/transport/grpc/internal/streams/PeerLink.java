@@ -37,9 +37,6 @@ public abstract class PeerLink {
 
     private static final int MAX_REASONS = 10;
 
-    /** The delay before a stable connection is redialled. A dying process has closed its port by then. */
-    private static final int REDIAL_MILLIS = 5;
-
     /** Why the peer is unreachable. It sets the log level: orderly starts and shutdowns need no warning. */
     private enum Outage {
         NEVER_CONNECTED,
@@ -51,7 +48,7 @@ public abstract class PeerLink {
     protected record Queued(@Nullable Message message, byte @Nullable [] note, int sizeBytes) {}
 
     protected final GrpcSettings config;
-    private final Inbox inbox;
+    final Inbox inbox;
     final Scheduler scheduler;
     protected final Codec<Message> messageCodec;
     final long peer;
@@ -73,12 +70,6 @@ public abstract class PeerLink {
 
     /** Whether the peer was last logged as connected. */
     private boolean loggedConnected;
-
-    /** Whether the peer has been connected since it last refused a connection. */
-    private boolean connectedSinceRefusal;
-
-    /** Whether a lost connection is redialled without a backoff. False from then on until one is stable again. */
-    private boolean redialsAtOnce = true;
 
     private Outage outage = Outage.NEVER_CONNECTED;
     private int failedAttempts;
@@ -232,29 +223,24 @@ public abstract class PeerLink {
             outage = reason.equals(Statuses.CLOSING) ? Outage.SHUT_DOWN : Outage.UNEXPECTED;
             LOG.info("{} at {}: disconnected: {}", Logs.node(peer), address, reason);
             config.listener.disconnected(peer);
-            scheduleRetry(redialsAtOnce ? REDIAL_MILLIS : backoff.nextDelayMillis());
-            redialsAtOnce = false;
         } else {
             unreachable(reason);
-            scheduleRetry(backoff.nextDelayMillis());
         }
-    }
-
-    /** Tells the node that the peer's port is closed, once after each working connection. */
-    final void connectionRefused() {
-        if (connectedSinceRefusal) {
-            connectedSinceRefusal = false;
-            inbox.connectionRefused(peer);
-        }
+        scheduleRetry();
     }
 
     /** Drops the queue and schedules the next attempt. */
-    final void scheduleRetry(int delayMillis) {
+    final void scheduleRetry() {
         loggedConnected = false;
         dropQueue();
         drop();
         cancelRetry();
-        nextAttempt = serial.schedule(this::retryNow, delayMillis, TimeUnit.MILLISECONDS, scheduler);
+        nextAttempt = serial.schedule(this::retryNow, retryDelayMillis(), TimeUnit.MILLISECONDS, scheduler);
+    }
+
+    /** Returns the delay before the next attempt. Called once for each retry. */
+    int retryDelayMillis() {
+        return backoff.nextDelayMillis();
     }
 
     private void unreachable(String reason) {
@@ -277,7 +263,6 @@ public abstract class PeerLink {
     protected final void markConnected() {
         if (!loggedConnected) {
             loggedConnected = true;
-            connectedSinceRefusal = true;
             failedAttempts = 0;
             LOG.info("{} at {}: connected", Logs.node(peer), address);
         }
@@ -286,7 +271,6 @@ public abstract class PeerLink {
     /** Records that the connection is stable: resets the backoff, and lets the next failure be logged. */
     protected final void markHealthy() {
         backoff.reset();
-        redialsAtOnce = true;
         loggedReasons.clear();
     }
 

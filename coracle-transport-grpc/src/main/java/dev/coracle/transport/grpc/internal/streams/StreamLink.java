@@ -56,6 +56,9 @@ public final class StreamLink extends PeerLink {
     /** How many bytes gRPC may buffer. Further messages stay in the bounded queue, where they form one batch. */
     private static final int READY_BYTES = 256 << 10;
 
+    /** The delay before a lost connection is redialled. A dying process has closed its port by then. */
+    private static final int REDIAL_MILLIS = 5;
+
     private final Dialer dialer;
     private final LocalIdentity identity;
     private final Codec<Batch> batchCodec;
@@ -71,6 +74,12 @@ public final class StreamLink extends PeerLink {
 
     /** Whether the last attempt used the peer's host name and was not accepted. */
     private boolean nameFailed;
+
+    /** Whether the peer has accepted a connection since the last one that could not be established. */
+    private boolean wasAccepted;
+
+    /** Whether the next lost connection is redialled without a backoff. False from then on until one is stable again. */
+    private boolean redialsAtOnce = true;
 
     /** @param source supplies the peer's IP address while the peer has a stream to this node */
     public StreamLink(
@@ -134,6 +143,15 @@ public final class StreamLink extends PeerLink {
             attempt.end();
             attempt.call.cancel(reason, null);
         }
+    }
+
+    @Override
+    int retryDelayMillis() {
+        if (wasAccepted && redialsAtOnce) {
+            redialsAtOnce = false;
+            return REDIAL_MILLIS;
+        }
+        return super.retryDelayMillis();
     }
 
     @Override
@@ -254,6 +272,7 @@ public final class StreamLink extends PeerLink {
 
     private void onAccepted(Attempt attempt, long incarnation) {
         attempt.accepted = true;
+        wasAccepted = true;
         nameFailed = false;
         if (attempt.guess != null) {
             dialer.redirect(attempt.target, attempt.guess);
@@ -269,6 +288,7 @@ public final class StreamLink extends PeerLink {
     private void onKeepalive(Attempt attempt, HandshakeReply reply) {
         if (reply.verdict().isAccepted()) {
             markHealthy();
+            redialsAtOnce = true;
             attempt.call.request(1);
             // An idle link must notice a new generation too.
             pump();
@@ -289,7 +309,7 @@ public final class StreamLink extends PeerLink {
         }
         if (attempt == current) {
             disconnect("refused");
-            scheduleRetry(backoff.nextDelayMillis());
+            scheduleRetry();
         }
     }
 
@@ -321,8 +341,10 @@ public final class StreamLink extends PeerLink {
         if (attempt == current) {
             current = null;
             attempt.end();
-            if (status.getCause() instanceof ConnectException) {
-                connectionRefused();
+            // A timeout of the connection counts too, which is harmless for a hint.
+            if (wasAccepted && status.getCause() instanceof ConnectException) {
+                wasAccepted = false;
+                inbox.connectionRefused(peer);
             }
             lost(attempt, status.isOk() ? "the peer ended the stream" : Statuses.text(status));
         }
