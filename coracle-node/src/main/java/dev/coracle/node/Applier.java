@@ -108,8 +108,8 @@ final class Applier extends ApplicationAgent {
         }
     }
 
-    private void inBurst(int replies, Runnable work) {
-        Burst.run(hasRealThread ? replies : 0, work);
+    private void inBurst(int items, Runnable work) {
+        Burst.run(hasRealThread ? items : 0, work);
     }
 
     private void read(List<Request.Read> reads) {

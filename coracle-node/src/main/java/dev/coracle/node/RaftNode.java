@@ -41,7 +41,18 @@ public final class RaftNode implements AutoCloseable {
     private final SnapshotWriter snapshotWriter;
     private final EntryReader entryReader;
     private final Agent housekeeping;
-    private final Runnable helpLoop = this::helpLoop;
+
+    private final Burst.Flush runLoop = new Burst.Flush() {
+        @Override
+        public void flush() {
+            wakeLoop();
+        }
+
+        @Override
+        public void flushAtEnd() {
+            helpLoop();
+        }
+    };
 
     /**
      * Recovers a node from its log; the state machine is restored in the first turn of its agent.
@@ -370,8 +381,7 @@ public final class RaftNode implements AutoCloseable {
 
     private void submit(Request<?> request) {
         requests.submit(request);
-        // At the end of a burst the thread holds no lock of the application, so it may run the loop.
-        if (!Burst.defer(helpLoop)) {
+        if (!Burst.defer(runLoop)) {
             loop.wake();
         }
     }

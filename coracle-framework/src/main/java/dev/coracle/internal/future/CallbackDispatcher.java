@@ -27,7 +27,7 @@ public final class CallbackDispatcher implements Executor {
     private final Executor worldExecutor;
     private final @Nullable Executor application;
     private final Runnable drain = this::drain;
-    private final Runnable startDrain = this::startDrain;
+    private final Burst.Flush startDrain = this::startDrain;
 
     /** The top of the linked stack of pending promises; null once a task has drained it. */
     private final AtomicReference<@Nullable Promise<?>> newest = new AtomicReference<>();
@@ -65,6 +65,7 @@ public final class CallbackDispatcher implements Executor {
                     "apply must not wait for a request: the member applies and reads nothing"
                             + " until apply returns. Use the state directly, or make the request after the command has completed");
         }
+        Burst.flushNow();
         threads.beforeWait(future);
     }
 

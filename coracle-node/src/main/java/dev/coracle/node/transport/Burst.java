@@ -7,25 +7,37 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A thread's work on a batch of requests or replies. Each item hands something over: it wakes a thread, or writes to a
- * socket. Within a burst these hand-overs wait for its end, so that the whole batch shares one.
+ * A thread's work on a batch of requests or replies. Each item is queued for the next stage and then flushed: a thread is
+ * woken, or a socket is written to. Within a burst the flushes wait for its end, so that the whole batch shares one.
  *
- * <p>Application code runs between the items, and may be slow or block. A timer therefore runs the hand-overs that have
+ * <p>Application code runs between the items, and may be slow or block. A timer therefore runs the flushes that have
  * waited for one to two milliseconds. All members of a process share it, and its thread ends when it is idle.
  */
 public final class Burst {
+    /** Passes queued items on. It runs once however often it is deferred, and must not block. */
+    public interface Flush {
+        /** Called on any thread, which may hold locks of the application. */
+        void flush();
+
+        /** Called instead at the end of a burst, when its thread has nothing else to do. */
+        default void flushAtEnd() {
+            flush();
+        }
+    }
+
     private static final Logger LOG = LoggerFactory.getLogger(Burst.class);
     private static final long TICK_MILLIS = 1;
     private static final long IDLE_SECONDS = 1;
 
     private static final ThreadLocal<@Nullable Burst> CURRENT = new ThreadLocal<>();
 
-    /** The bursts that have deferred hand-overs. */
+    /** The bursts that have deferred flushes. */
     private static final Set<Burst> WAITING = ConcurrentHashMap.newKeySet();
 
     private static final ScheduledThreadPoolExecutor TIMER = newTimer();
@@ -36,9 +48,11 @@ public final class Burst {
     /** Whether a burst has waited since the last tick. The timer then keeps ticking, which is cheaper than waking it. */
     private static volatile boolean busy;
 
-    // Guarded by this. The burst is in WAITING exactly while it has deferred hand-overs.
-    private final Set<Runnable> deferred = new LinkedHashSet<>();
-    private boolean ticked;
+    // Guarded by this. The burst is in WAITING exactly while it has deferred flushes.
+    private final Set<Flush> deferred = new LinkedHashSet<>();
+
+    /** How many ticks the oldest deferred flush has seen. */
+    private int ticks;
 
     private Burst() {}
 
@@ -49,7 +63,7 @@ public final class Burst {
         return timer;
     }
 
-    /** Runs the work on a batch of {@code items}, and then the hand-overs that it deferred. A single item defers nothing. */
+    /** Runs the work on a batch of {@code items}, and then the flushes that it deferred. A single item defers nothing. */
     public static void run(int items, Runnable work) {
         if (items <= 1 || CURRENT.get() != null) {
             work.run();
@@ -61,37 +75,41 @@ public final class Burst {
             work.run();
         } finally {
             CURRENT.set(null);
-            burst.handOver();
+            burst.drain(Flush::flushAtEnd);
         }
     }
 
-    /**
-     * Defers a hand-over to the end of this thread's burst. Returns false if there is none; the caller then hands over itself.
-     *
-     * @param handOver runs once however often it is deferred, on any thread; must not block
-     */
-    public static boolean defer(Runnable handOver) {
+    /** Defers a flush to the end of this thread's burst. Returns false if there is none; the caller then flushes itself. */
+    public static boolean defer(Flush flush) {
         Burst burst = CURRENT.get();
-        return burst != null && (!burst.add(handOver) || startTimer());
+        return burst != null && (!burst.add(flush) || startTimer());
+    }
+
+    /** Runs what this thread has deferred. Called before it waits for a request, which may be among that. */
+    public static void flushNow() {
+        Burst burst = CURRENT.get();
+        if (burst != null) {
+            burst.drain(Flush::flush);
+        }
     }
 
     /** Returns whether the burst begins to wait. */
-    private synchronized boolean add(Runnable handOver) {
+    private synchronized boolean add(Flush flush) {
         boolean first = deferred.isEmpty();
-        deferred.add(handOver);
+        deferred.add(flush);
         if (first) {
-            ticked = false;
+            ticks = 0;
             WAITING.add(this);
         }
         return first;
     }
 
-    private synchronized @Nullable Runnable take() {
-        Iterator<Runnable> oldest = deferred.iterator();
+    private synchronized @Nullable Flush take() {
+        Iterator<Flush> oldest = deferred.iterator();
         if (!oldest.hasNext()) {
             return null;
         }
-        Runnable next = oldest.next();
+        Flush next = oldest.next();
         oldest.remove();
         if (deferred.isEmpty()) {
             WAITING.remove(this);
@@ -99,17 +117,15 @@ public final class Burst {
         return next;
     }
 
-    /** If one throws, the timer runs the others. */
-    private void handOver() {
-        for (Runnable next = take(); next != null; next = take()) {
-            next.run();
+    /** If one flush throws, the timer runs the others. */
+    private void drain(Consumer<Flush> how) {
+        for (Flush next = take(); next != null; next = take()) {
+            how.accept(next);
         }
     }
 
-    private synchronized boolean isOverdue() {
-        boolean overdue = ticked;
-        ticked = true;
-        return overdue;
+    private synchronized int countTick() {
+        return ++ticks;
     }
 
     /** Returns false if no thread can be started for the timer. */
@@ -135,12 +151,12 @@ public final class Burst {
         busy = false;
         try {
             for (Burst burst : WAITING) {
-                if (burst.isOverdue()) {
-                    burst.handOver();
+                if (burst.countTick() > 1) {
+                    burst.drain(Flush::flush);
                 }
             }
         } catch (RuntimeException | OutOfMemoryError e) {
-            LOG.error("a deferred hand-over failed", e);
+            LOG.error("a deferred flush failed", e);
         } finally {
             TICKING.set(false);
             if (wasBusy || !WAITING.isEmpty()) {

@@ -23,12 +23,12 @@ class BurstTest {
 
     /** The timer may step in at any time, so only the runs on the burst's own thread are counted. */
     @Test
-    void aBatchSharesAHandOverThatSeesItsLastItem() {
+    void aBatchSharesAFlushThatSeesItsLastItem() {
         Thread own = Thread.currentThread();
         AtomicInteger queued = new AtomicInteger();
         AtomicInteger ownRuns = new AtomicInteger();
         CompletableFuture<Boolean> sawAll = new CompletableFuture<>();
-        Runnable handOver = () -> {
+        Burst.Flush flush = () -> {
             ownRuns.addAndGet(Thread.currentThread().equals(own) ? 1 : 0);
             if (queued.get() == 100) {
                 sawAll.complete(true);
@@ -38,7 +38,7 @@ class BurstTest {
             Burst.run(items, () -> {
                 for (int i = 0; i < items; i++) {
                     queued.incrementAndGet();
-                    Burst.run(2, () -> Burst.defer(handOver));
+                    Burst.run(2, () -> Burst.defer(flush));
                 }
             });
         }
@@ -50,22 +50,43 @@ class BurstTest {
     void anItemThatBlocksDoesNotHoldBackThoseBeforeIt() {
         Burst.run(3, () -> {
             for (int i = 0; i < 3; i++) {
-                CompletableFuture<Boolean> handedOver = new CompletableFuture<>();
-                Burst.defer(() -> handedOver.complete(true));
-                await(handedOver);
+                CompletableFuture<Boolean> flushed = new CompletableFuture<>();
+                Burst.defer(() -> flushed.complete(true));
+                await(flushed);
             }
         });
     }
 
     @Test
-    void anItemThatThrowsEndsTheBurstWithItsHandOvers() {
-        CompletableFuture<Boolean> handedOver = new CompletableFuture<>();
+    void onlyTheEndOfABurstGetsTheFlushThatMayRunTheLoop() {
+        CompletableFuture<String> how = new CompletableFuture<>();
+        Burst.run(2, () -> {
+            Burst.defer(new Burst.Flush() {
+                @Override
+                public void flush() {
+                    how.complete("early");
+                }
+
+                @Override
+                public void flushAtEnd() {
+                    how.complete("at the end");
+                }
+            });
+            Burst.flushNow();
+        });
+        await(how);
+        assertThat(how).isCompletedWithValue("early");
+    }
+
+    @Test
+    void anItemThatThrowsEndsTheBurstWithItsFlushes() {
+        CompletableFuture<Boolean> flushed = new CompletableFuture<>();
         assertThatThrownBy(() -> Burst.run(2, () -> {
-                    Burst.defer(() -> handedOver.complete(true));
+                    Burst.defer(() -> flushed.complete(true));
                     throw new IllegalStateException("thrown on purpose by a test");
                 }))
                 .hasMessageContaining("on purpose");
-        await(handedOver);
+        await(flushed);
         assertThat(Burst.defer(() -> {})).isFalse();
     }
 }

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
@@ -14,16 +15,26 @@ import java.util.function.Consumer;
 
 /** Batches requests or replies from many threads into frames. Parts queued during one send share the next frame. */
 public final class CallBatcher {
+    /** Yielding for longer than this without filling a frame has given the processor to unrelated work. */
+    private static final long SLOW_YIELD_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
+
+    /** After that, frames are sent without yielding for this many times as long. */
+    private static final int PAUSE_FACTOR = 32;
+
+    private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final Executor executor;
     private final BooleanSupplier isReady;
     private final Consumer<List<CallPart>> frames;
     private final Queue<CallPart> queue = new ConcurrentLinkedQueue<>();
     private final AtomicLong queuedBytes = new AtomicLong();
-    private final Runnable flush = this::flush;
+    private final Burst.Flush flush = this::flush;
 
     /** Whether a thread is sending or has been scheduled to send. */
     private final AtomicBoolean sending = new AtomicBoolean();
+
+    /** Used only by the thread that is sending. */
+    private long noYieldUntilNanos = System.nanoTime();
 
     /**
      * @param executor sends the parts that are batched
@@ -48,8 +59,8 @@ public final class CallBatcher {
      */
     void send(CallPart part, boolean alone) {
         queue.add(part);
-        queuedBytes.addAndGet(part.maxBytes());
-        if (Burst.defer(flush)) {
+        // A full frame gains nothing by waiting, and its replies count against the port's memory.
+        if (queuedBytes.addAndGet(part.maxBytes()) < CallPart.FRAME_BYTES && Burst.defer(flush)) {
             return;
         }
         if (alone) {
@@ -95,10 +106,21 @@ public final class CallBatcher {
      */
     @SuppressWarnings("ThreadPriorityCheck") // Only the size of the frame depends on the scheduler.
     private void awaitFullFrame() {
+        long beginNanos = System.nanoTime();
+        if (beginNanos - noYieldUntilNanos < 0) {
+            return;
+        }
         long seen = 0;
         for (long bytes = queuedBytes.get(); bytes > seen && bytes < CallPart.FRAME_BYTES; bytes = queuedBytes.get()) {
             seen = bytes;
             Thread.yield();
+            long tookNanos = System.nanoTime() - beginNanos;
+            if (tookNanos > SLOW_YIELD_NANOS) {
+                if (queuedBytes.get() < CallPart.FRAME_BYTES / 2) {
+                    noYieldUntilNanos = beginNanos + Math.min(PAUSE_FACTOR * tookNanos, MAX_PAUSE_NANOS);
+                }
+                return;
+            }
         }
     }
 

@@ -36,7 +36,10 @@ final class PendingCalls {
         /** The number of frames received before the request was made. */
         final long framesBefore;
 
-        /** Whether the reply has arrived. Until it is delivered, only the deadline may fail the request. */
+        /**
+         * Whether the reply has arrived. Until it is delivered, only the deadline may fail the request. Written by the event
+         * loop, and read after that has reported the end of the connection.
+         */
         boolean replied;
 
         private final long deadlineNanos;
@@ -82,7 +85,7 @@ final class PendingCalls {
         }
     }
 
-    private record Check(long dueNanos, Future<?> timer) {}
+    private record PlannedCheck(long dueNanos, Future<?> timer) {}
 
     private final NetworkThreads threads;
     private final Consumer<Call> onDeadline;
@@ -91,7 +94,7 @@ final class PendingCalls {
     private final AtomicLong numbers = new AtomicLong();
 
     /** A new call is added before this is read, and a check clears this before it reads the calls, so none is missed. */
-    private volatile @Nullable Check nextCheck;
+    private volatile @Nullable PlannedCheck nextCheck;
 
     /**
      * @param onDeadline fails a request whose time is up
@@ -129,7 +132,7 @@ final class PendingCalls {
     }
 
     private boolean isCheckedBy(long deadlineNanos) {
-        Check check = nextCheck;
+        PlannedCheck check = nextCheck;
         return check != null && check.dueNanos - deadlineNanos <= MIN_CHECK_NANOS;
     }
 
@@ -137,12 +140,12 @@ final class PendingCalls {
         if (isCheckedBy(now + leftNanos)) {
             return;
         }
-        Check later = nextCheck;
+        PlannedCheck later = nextCheck;
         if (later != null) {
             later.timer.cancel(false);
         }
         long delayNanos = Math.max(MIN_CHECK_NANOS, Math.min(leftNanos, MAX_CHECK_NANOS));
-        nextCheck = new Check(now + delayNanos, threads.atDeadline(delayNanos, this::check));
+        nextCheck = new PlannedCheck(now + delayNanos, threads.atDeadline(delayNanos, this::check));
     }
 
     private void check() {
