@@ -20,6 +20,7 @@ final class Cluster implements AutoCloseable {
 
     private static final int ANSWER_POLL_MILLIS = 200;
     private static final int LEADER_POLL_MILLIS = 50;
+    private static final int SETTLE_MILLIS = 1_000;
 
     private final Trials trials;
     private final Plan plan;
@@ -57,6 +58,9 @@ final class Cluster implements AutoCloseable {
         for (TrialProcess process : processes) {
             awaitAnswer(process, PATIENCE);
         }
+        // Nodes that start together may replace their first leader at once.
+        findLeader();
+        TimeUnit.MILLISECONDS.sleep(SETTLE_MILLIS);
         leader = findLeader();
     }
 

@@ -48,7 +48,8 @@ final class ResultTable implements Findings {
     @Override
     public MarkdownTable table() {
         MarkdownTable table = new MarkdownTable(List.of("load", "request", "contestant", "callers"), FIGURES);
-        for (Cell cell : plan.cells()) {
+        // The notes below the table say which cells a contestant has.
+        for (Cell cell : plan.cells().stream().filter(Cell::exists).toList()) {
             String after = plan.warmSeconds().size() > 1 ? " after " + cell.afterSeconds() + " s" : "";
             table.add(
                     List.of(
@@ -63,7 +64,7 @@ final class ResultTable implements Findings {
 
     private List<String> figures(Cell cell) {
         if (results.samples(cell).isEmpty()) {
-            return List.of(cell.exists() ? FAILED : NO_SUCH_CELL);
+            return List.of(FAILED);
         }
         return List.of(
                 format("%,.0f", results.median(cell, Sample::perSecond)),

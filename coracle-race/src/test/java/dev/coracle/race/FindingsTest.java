@@ -23,7 +23,6 @@ class FindingsTest {
                 .containsExactly(
                         "|64 in flight|write|coracle|at the leader|4,000|1.00|2.00|3.00|4.0|||",
                         "|64 in flight|write|coracle|in a client|3,000|1.00|2.00|3.00|4.0|0.75 (0.75 to 0.75)||",
-                        "|64 in flight|write|aeron|at the leader|no such cell|||||||",
                         "|64 in flight|write|aeron|in a client|2,000|1.00|2.00|3.00|4.0||1.50 (1.50 to 1.50)|");
     }
 
