@@ -29,9 +29,7 @@ final class Failover {
     private enum State {
         IDLE,
         AWAITING_SILENCE,
-        CAMPAIGNING,
-        /** A voter with a lower id campaigns. Ends before this node's election timer can fire. */
-        YIELDING
+        CAMPAIGNING
     }
 
     private final long id;
@@ -49,6 +47,9 @@ final class Failover {
     private long refusedNanos;
     private long dueNanos;
     private int campaigns;
+
+    /** Whether a lower id has asked for a pre-vote and was not refused. Set on arrival, since the reply waits for the disk. */
+    private boolean yields;
 
     /** The time between two campaigns of this node. */
     private long roundNanos;
@@ -68,6 +69,7 @@ final class Failover {
             state = State.AWAITING_SILENCE;
             term = raw.term();
             campaigns = 0;
+            yields = false;
             refusedNanos = nowNanos;
             dueNanos = nowNanos + slotNanos;
         }
@@ -82,21 +84,27 @@ final class Failover {
         }
     }
 
-    /** Called for each message that leaves. */
-    void sent(Message message, long nowNanos) {
-        if (state == State.CAMPAIGNING && grantsPreVote(message) && Long.compareUnsigned(message.to(), id) < 0) {
-            state = State.YIELDING;
-            dueNanos = nowNanos + SLOTS_PER_ELECTION_TIMEOUT / 2 * slotNanos;
+    /** Called for each message that the core has taken. */
+    void received(Message message) {
+        if (state == State.CAMPAIGNING && message instanceof Message.PreVote && isLower(message.from())) {
+            yields = true;
         }
+    }
+
+    /** Called for each message that leaves. */
+    void sent(Message message) {
+        if (yields && message instanceof Message.PreVoteReply reply && reply.reject() && isLower(reply.to())) {
+            yields = false;
+        }
+    }
+
+    private boolean isLower(long other) {
+        return Long.compareUnsigned(other, id) < 0;
     }
 
     /** Tells whether a received message would let a campaign go on that this node has given up. */
     boolean ignores(Message message) {
-        return state == State.YIELDING && grantsPreVote(message);
-    }
-
-    private static boolean grantsPreVote(Message message) {
-        return message instanceof Message.PreVoteReply reply && !reply.reject();
+        return state == State.CAMPAIGNING && yields && message instanceof Message.PreVoteReply reply && !reply.reject();
     }
 
     /** Does what is due. Called in each turn, after the messages. */
@@ -104,7 +112,7 @@ final class Failover {
         if (restNanos(nowNanos) > 0) {
             return;
         }
-        if (raw.term() != term || state == State.YIELDING || campaigns == MAX_CAMPAIGNS) {
+        if (raw.term() != term || campaigns == MAX_CAMPAIGNS) {
             state = State.IDLE;
         } else if (state == State.AWAITING_SILENCE) {
             forgetLeader(nowNanos);
@@ -134,7 +142,7 @@ final class Failover {
     }
 
     private void campaign(long nowNanos) {
-        if (!health.declinesLeadership()) {
+        if (!yields && !health.declinesLeadership()) {
             raw.campaign();
         }
         dueNanos = nowNanos + roundNanos;

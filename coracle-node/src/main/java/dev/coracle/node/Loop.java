@@ -482,6 +482,7 @@ final class Loop extends NodeAgent {
                     && !failover.ignores(message)
                     && !promise.forbidsVote(message)) {
                 raw.step(candidacy.incoming(LeaseWaiver.removeFrom(message)));
+                failover.received(message);
                 if (promise.hear(message)) {
                     heard = true;
                     readiness.heard(message);
@@ -834,7 +835,7 @@ final class Loop extends NodeAgent {
         transport.send(group, outgoing(message));
         sent = true;
         peers.sent(message, turnNanos);
-        failover.sent(message, turnNanos);
+        failover.sent(message);
         if (message instanceof Message.Heartbeat) {
             sendNote(message.to(), notes.forFollower(message.to()));
         } else if (message instanceof Message.HeartbeatReply) {

@@ -131,6 +131,34 @@ class FailoverTest {
         }
     }
 
+    /** The reply to a pre-vote waits for the disk, so the second voter may get a grant before its own has left. */
+    @Test
+    void campaignsAtTheSameMomentDoNotSplitTheVotes() {
+        for (long seed = 1; seed <= 40; seed++) {
+            start(seed, 3);
+            cluster.network().setDelay(TICK / 20, TICK / 20);
+            cluster.crash(leader);
+            refuse(followers().get(1));
+            cluster.run(TIMEOUT / 50);
+            refuse(followers().get(0));
+            cluster.run(2 * TIMEOUT / 50 + TICK / 25);
+            cluster.stallDisk(followers().get(1), seed * TICK / 100);
+            assertThat(electsWithin(EARLY)).as("seed %d", seed).isTrue();
+        }
+    }
+
+    @Test
+    void aVoterDoesNotYieldToOneThatItRefuses() {
+        for (long seed = 1; seed <= 20; seed++) {
+            start(seed, 3);
+            cluster.network().cutLink(leader, followers().get(0));
+            write();
+            cluster.crash(leader);
+            followers().forEach(this::refuse);
+            assertThat(electsWithin(EARLY)).as("seed %d", seed).isTrue();
+        }
+    }
+
     @Test
     void messagesThatADeadLeaderHadSentDoNotPreventIt() {
         start(1, 3);
