@@ -28,8 +28,8 @@ import org.junit.jupiter.api.Test;
  */
 class SimulationTest {
     private static final Simulation<?, ?, ?> ALL = Simulation.ofStore();
-    /** {@link SimulationLongTest} runs them all, and many more. */
-    private static final int SEEDS = Integer.getInteger("coracle.seeds", 20);
+    /** Enough for every fault to happen. {@link SimulationLongTest} runs them all, and many more. */
+    private static final int SEEDS = Integer.getInteger("coracle.seeds", 25);
 
     private static final int HASHES = 20;
 
