@@ -2,6 +2,7 @@ package dev.coracle.transport.grpc.internal.calls;
 
 import dev.coracle.node.transport.Burst;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
+import io.grpc.Deadline;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
@@ -33,8 +34,8 @@ public final class CallBatcher {
     /** Whether a thread is sending or has been scheduled to send. */
     private final AtomicBoolean sending = new AtomicBoolean();
 
-    /** Used only by the thread that is sending. */
-    private long noYieldUntilNanos = System.nanoTime();
+    /** Until then nothing yields. Used only by the thread that is sending. */
+    private Deadline pauseEnd = Deadline.after(0, TimeUnit.NANOSECONDS);
 
     /**
      * @param executor sends the parts that are batched
@@ -106,18 +107,19 @@ public final class CallBatcher {
      */
     @SuppressWarnings("ThreadPriorityCheck") // Only the size of the frame depends on the scheduler.
     private void awaitFullFrame() {
-        long beginNanos = System.nanoTime();
-        if (beginNanos - noYieldUntilNanos < 0) {
+        if (!pauseEnd.isExpired()) {
             return;
         }
+        Deadline slow = Deadline.after(SLOW_YIELD_NANOS, TimeUnit.NANOSECONDS);
         long seen = 0;
         for (long bytes = queuedBytes.get(); bytes > seen && bytes < CallPart.FRAME_BYTES; bytes = queuedBytes.get()) {
             seen = bytes;
             Thread.yield();
-            long tookNanos = System.nanoTime() - beginNanos;
-            if (tookNanos > SLOW_YIELD_NANOS) {
+            if (slow.isExpired()) {
                 if (queuedBytes.get() < CallPart.FRAME_BYTES / 2) {
-                    noYieldUntilNanos = beginNanos + Math.min(PAUSE_FACTOR * tookNanos, MAX_PAUSE_NANOS);
+                    long tookNanos = SLOW_YIELD_NANOS - slow.timeRemaining(TimeUnit.NANOSECONDS);
+                    long pauseNanos = Math.min(PAUSE_FACTOR * tookNanos, MAX_PAUSE_NANOS);
+                    pauseEnd = Deadline.after(pauseNanos, TimeUnit.NANOSECONDS);
                 }
                 return;
             }

@@ -1,6 +1,7 @@
 package dev.coracle.transport.grpc.internal.calls;
 
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
+import io.grpc.Deadline;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -42,12 +43,12 @@ final class PendingCalls {
          */
         boolean replied;
 
-        private final long deadlineNanos;
+        private final Deadline deadline;
         private final AtomicReference<@Nullable Delivery> delivery = new AtomicReference<>();
 
-        private Call(long framesBefore, long deadlineNanos) {
+        private Call(long framesBefore, Deadline deadline) {
             this.framesBefore = framesBefore;
-            this.deadlineNanos = deadlineNanos;
+            this.deadline = deadline;
         }
 
         /** Called before the request is written. Returns false if it must no longer be sent. */
@@ -85,7 +86,7 @@ final class PendingCalls {
         }
     }
 
-    private record PlannedCheck(long dueNanos, Future<?> timer) {}
+    private record PlannedCheck(Deadline due, Future<?> timer) {}
 
     private final NetworkThreads threads;
     private final Consumer<Call> onDeadline;
@@ -108,12 +109,10 @@ final class PendingCalls {
 
     /** Adds a request, which stays until its future completes. */
     Call add(long framesBefore, long timeoutNanos) {
-        long now = System.nanoTime();
-        // Halved, so that the difference of two deadlines cannot overflow.
-        Call call = new Call(framesBefore, now + Math.max(0, Math.min(timeoutNanos, Long.MAX_VALUE / 2)));
+        Call call = new Call(framesBefore, Deadline.after(timeoutNanos, TimeUnit.NANOSECONDS));
         calls.put(call.number, call);
-        if (!isCheckedBy(call.deadlineNanos)) {
-            scheduleCheck(now, call.deadlineNanos - now);
+        if (!isCheckedBy(call.deadline)) {
+            scheduleCheck(call.deadline);
         }
         return call;
     }
@@ -131,40 +130,42 @@ final class PendingCalls {
         calls.values().forEach(action);
     }
 
-    private boolean isCheckedBy(long deadlineNanos) {
+    private boolean isCheckedBy(Deadline deadline) {
         PlannedCheck check = nextCheck;
-        return check != null && check.dueNanos - deadlineNanos <= MIN_CHECK_NANOS;
+        return check != null && check.due.isBefore(deadline.offset(MIN_CHECK_NANOS, TimeUnit.NANOSECONDS));
     }
 
-    private synchronized void scheduleCheck(long now, long leftNanos) {
-        if (isCheckedBy(now + leftNanos)) {
+    private synchronized void scheduleCheck(Deadline deadline) {
+        if (isCheckedBy(deadline)) {
             return;
         }
         PlannedCheck later = nextCheck;
         if (later != null) {
             later.timer.cancel(false);
         }
+        long leftNanos = deadline.timeRemaining(TimeUnit.NANOSECONDS);
         long delayNanos = Math.max(MIN_CHECK_NANOS, Math.min(leftNanos, MAX_CHECK_NANOS));
-        nextCheck = new PlannedCheck(now + delayNanos, threads.atDeadline(delayNanos, this::check));
+        nextCheck = new PlannedCheck(
+                Deadline.after(delayNanos, TimeUnit.NANOSECONDS), threads.atDeadline(delayNanos, this::check));
     }
 
     private void check() {
         synchronized (this) {
             nextCheck = null;
         }
-        long now = System.nanoTime();
+        Deadline now = Deadline.after(0, TimeUnit.NANOSECONDS);
         boolean closing = threads.control.isShutdown();
         List<Call> overdue = new ArrayList<>();
-        long leftNanos = Long.MAX_VALUE;
+        Deadline earliest = null;
         for (Call call : calls.values()) {
-            if (closing || call.deadlineNanos - now <= 0) {
+            if (closing || !now.isBefore(call.deadline)) {
                 overdue.add(call);
             } else {
-                leftNanos = Math.min(leftNanos, call.deadlineNanos - now);
+                earliest = earliest == null ? call.deadline : earliest.minimum(call.deadline);
             }
         }
-        if (leftNanos != Long.MAX_VALUE) {
-            scheduleCheck(now, leftNanos);
+        if (earliest != null) {
+            scheduleCheck(earliest);
         }
         overdue.forEach(onDeadline);
     }
