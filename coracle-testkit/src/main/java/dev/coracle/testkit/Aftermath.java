@@ -62,14 +62,18 @@ final class Aftermath {
             // Nobody else could tell it from a copy.
             action = 3 + action % 3;
         }
+        // A member may run on with a rotten file, but its directory is then refused as damaged, whatever else is wrong.
+        int sound = operator.hasSoundDisk(chosen)
+                ? chosen
+                : members.stream().filter(operator::hasSoundDisk).findFirst().orElseThrow();
         try {
             switch (action) {
-                case 0 -> putBackOlderCopy(chosen);
-                case 1 -> startClone(chosen, cluster.host(chosen).disk().copy());
-                case 2 -> startClone(chosen, copyOfStopped(chosen));
+                case 0 -> putBackOlderCopy(sound);
+                case 1 -> startClone(sound, cluster.host(sound).disk().copy());
+                case 2 -> startClone(sound, copyOfStopped(sound));
                 case 3 -> restoreBackup(chosen);
                 case 4 -> leaveWhileOthersAreDown(chosen);
-                default -> beginAnew(chosen);
+                default -> beginAnew(sound);
             }
         } catch (IOException | StartException | StorageException e) {
             throw new Violation(Invariant.RECOVERY, "a directory cannot be used: " + e, e);
