@@ -1,6 +1,7 @@
 package dev.coracle.node;
 
 import dev.coracle.raft.RawNode;
+import dev.coracle.raft.Status;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -45,6 +46,15 @@ final class Compaction {
     /** Notes that a follower is sent a snapshot. */
     void snapshotSent(long peer, long index) {
         receivers.sent(peer, index);
+    }
+
+    /** Frees the memory of entries that are applied and that every follower has. */
+    void appliedTo(long index) {
+        if (log.mayHoldUsedEntries()) {
+            log.forgetUsed(raw.status().progress().stream()
+                    .mapToLong(Status.PeerProgress::match)
+                    .reduce(index, Math::min));
+        }
     }
 
     /** Releases what nobody needs of the entries that are superfluous. */

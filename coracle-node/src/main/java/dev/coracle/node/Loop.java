@@ -306,6 +306,7 @@ final class Loop extends NodeAgent {
     private void onApplied(ApplyWork.Entries work) {
         List<Entry> entries = work.message.entries();
         standing.appliedTo(entries.get(entries.size() - 1).index());
+        compaction.appliedTo(standing.applied());
         Request.@Nullable OfLog<?> @Nullable [] finished = work.requests;
         if (finished != null) {
             for (Request.@Nullable OfLog<?> request : finished) {

@@ -46,6 +46,10 @@ public final class NodeConfig implements Cloneable {
     long snapshotIntervalNanos;
     int catchUpEntries = 5_000;
     long logCacheBytes = 32 << 20;
+
+    /** How much of the cache may be entries that are applied, and that every follower has. */
+    long usedLogCacheBytes = 2 << 20;
+
     int keptSnapshots = 2;
     List<Bootstrap.Peer> bootstrap = List.of();
     ConfState initialConfiguration = ConfState.EMPTY;
@@ -375,10 +379,11 @@ public final class NodeConfig implements Cloneable {
         /**
          * How many bytes of entries at the end of the log are kept in memory, and never more than about 9,000 entries;
          * older ones are read from the disk when a follower that is behind, or the state machine, needs them. Greater
-         * than 0, default 32 MiB.
+         * than 0. The default is up to 32 MiB while a follower or the state machine lags, and about 2 MiB otherwise.
          */
         public Builder logCacheBytes(long value) {
             config.logCacheBytes = value;
+            config.usedLogCacheBytes = value;
             return this;
         }
 

@@ -55,6 +55,9 @@ final class StoredLog implements Storage {
 
     private long tailBytes;
 
+    /** The bytes appended since {@link #forgetUsed}. */
+    private long newBytes;
+
     /** For whom the reader is at work, or has been: by member, {@link RawNode#APPLY_THREAD} among them. */
     private final Map<Long, FetchWork> fetching = new LinkedHashMap<>();
 
@@ -120,20 +123,34 @@ final class StoredLog implements Storage {
         for (int i = 0; i < entries.size(); i++) {
             Entry entry = entries.get(i);
             tailBytes += size(entry);
+            newBytes += size(entry);
             terms.append(entry.index(), entry.term());
         }
         // An eighth at a time, since forgetting copies what is kept.
         if (tailBytes > config.logCacheBytes + config.logCacheBytes / 8
                 || tailLength() > MOST_CACHED_ENTRIES + MOST_CACHED_ENTRIES / 8) {
-            forgetOldest();
+            forgetOldest(config.logCacheBytes, tail.lastIndex());
         }
     }
 
-    private void forgetOldest() {
+    /** Whether so much was appended that {@link #forgetUsed} is worth its cost. */
+    boolean mayHoldUsedEntries() {
+        return config.usedLogCacheBytes < config.logCacheBytes
+                && tailBytes > config.usedLogCacheBytes
+                && newBytes > config.usedLogCacheBytes / 2;
+    }
+
+    /** Drops most entries up to an index from memory, before the collector copies them. Nobody waits for these. */
+    void forgetUsed(long index) {
+        newBytes = 0;
+        forgetOldest(config.usedLogCacheBytes, index);
+    }
+
+    private void forgetOldest(long keptBytes, long upTo) {
         long index = tail.firstIndex() - 1;
         // At least the last one is kept: it is what followers will want next.
-        while ((tailBytes > config.logCacheBytes || tail.lastIndex() - index > MOST_CACHED_ENTRIES)
-                && index + 1 < tail.lastIndex()) {
+        while ((tailBytes > keptBytes || tail.lastIndex() - index > MOST_CACHED_ENTRIES)
+                && index < Math.min(upTo, tail.lastIndex() - 1)) {
             index++;
             tailBytes -= size(inTail(index, index + 1).get(0));
         }

@@ -15,6 +15,8 @@ import java.util.Map;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a node tells the observer of its storage, by a clock that goes on by a microsecond whenever it is read. */
 class StorageObserverTest {
@@ -116,10 +118,14 @@ class StorageObserverTest {
     }
 
     private void propose(SimCluster cluster, int count) {
+        propose(cluster, count, 8);
+    }
+
+    private void propose(SimCluster cluster, int count, int bytes) {
         for (int i = 0; i < count; i++) {
             Answer<@Nullable Object> answer = new Answer<>();
             long deadline = cluster.clock().nanoTime() + SECOND;
-            cluster.node(cluster.leader()).propose(Register.command(++lastNumber, 8), deadline, answer);
+            cluster.node(cluster.leader()).propose(Register.command(++lastNumber, bytes), deadline, answer);
             assertThat(cluster.runUntil(answer::hasEnded, 2 * SECOND)).isTrue();
             assertThat(answer.failure()).isNull();
         }
@@ -200,6 +206,38 @@ class StorageObserverTest {
                 .as("from the disk for the other one")
                 .isEqualTo(misses);
         assertThat(recorder(leader).entriesHit - before).isGreaterThanOrEqualTo(20);
+    }
+
+    @Test
+    void entriesStayInMemoryWhileAFollowerLacksThem() {
+        SimCluster cluster = cluster(UnaryOperator.identity(), 1L, 2L, 3L);
+        long leader = cluster.leader();
+        long away = leader % 3 + 1;
+        cluster.crash(away);
+        propose(cluster, 40, 200_000);
+
+        cluster.restart(away);
+        awaitNumbers(cluster, away, 40);
+
+        assertThat(recorder(leader).misses).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void entriesThatAreAppliedLeaveMemoryUnlessTheCacheHasAFixedSize(boolean fixed) {
+        SimCluster cluster = cluster(config -> fixed ? config.logCacheBytes(32 << 20) : config, 1L, 2L, 3L);
+        long first = cluster.leader();
+        long away = first % 3 + 1;
+        long next = away % 3 + 1;
+        cluster.crash(away);
+        propose(cluster, 40, 200_000);
+
+        // A follower does not know what the others lack.
+        cluster.crash(first);
+        cluster.restart(away);
+        awaitNumbers(cluster, away, 40);
+
+        assertThat(recorder(next).misses == 0).isEqualTo(fixed);
     }
 
     @Test
