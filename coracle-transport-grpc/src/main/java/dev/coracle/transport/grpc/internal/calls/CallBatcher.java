@@ -24,6 +24,9 @@ public final class CallBatcher {
 
     private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    /** The receiver needs long enough for this many parts that even a slow yield does not leave it idle. */
+    private static final int LARGE_BATCH_PARTS = 128;
+
     private final Executor executor;
     private final BooleanSupplier isReady;
     private final Consumer<List<CallPart>> frames;
@@ -36,6 +39,9 @@ public final class CallBatcher {
 
     /** Until then nothing yields. Used only by the thread that is sending. */
     private Deadline pauseEnd = Deadline.after(0, TimeUnit.NANOSECONDS);
+
+    /** The moving average of the parts in a frame. Used only by the thread that is sending. */
+    private int averageParts;
 
     /**
      * @param executor sends the parts that are batched
@@ -116,7 +122,7 @@ public final class CallBatcher {
             seen = bytes;
             Thread.yield();
             if (slow.isExpired()) {
-                if (queuedBytes.get() < CallPart.FRAME_BYTES / 2) {
+                if (queuedBytes.get() < CallPart.FRAME_BYTES / 2 && averageParts < LARGE_BATCH_PARTS) {
                     long tookNanos = SLOW_YIELD_NANOS - slow.timeRemaining(TimeUnit.NANOSECONDS);
                     long pauseNanos = Math.min(PAUSE_FACTOR * tookNanos, MAX_PAUSE_NANOS);
                     pauseEnd = Deadline.after(pauseNanos, TimeUnit.NANOSECONDS);
@@ -144,6 +150,7 @@ public final class CallBatcher {
         }
         if (!frame.isEmpty()) {
             queuedBytes.addAndGet(-bytes);
+            averageParts += (frame.size() - averageParts) / 4;
             frames.accept(frame);
         }
     }
