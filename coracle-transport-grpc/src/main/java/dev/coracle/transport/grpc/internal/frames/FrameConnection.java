@@ -9,6 +9,7 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.ssl.SslHandler;
+import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -20,6 +21,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -59,6 +61,9 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
     /** The largest send buffer that is reused between frames. */
     private static final int MAX_REUSED_BYTES = 64 << 10;
 
+    /** The largest receive buffer that is reused between frames. */
+    private static final int MAX_SPARE_BYTES = 2 << 20;
+
     /** The most memory allocated for the first large frame before its body has actually arrived. */
     private static final int INITIAL_ALLOCATION_BYTES = 64 << 10;
 
@@ -73,6 +78,11 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
         /** Delivers the next frame. Messages are delivered only as they are requested. */
         void onFrame(byte kind, byte[] bytes);
 
+        /** Offers a message whose buffer is reused after the call. If this returns false, {@link #onFrame} gets it. */
+        default boolean maybeRead(ByteBuffer message) {
+            return false;
+        }
+
         /** The connection is writable again. */
         void onReady();
 
@@ -80,7 +90,7 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
         void onClosed(String closeReason);
     }
 
-    private record Frame(byte kind, byte[] bytes) {}
+    private record Frame(byte kind, byte[] buffer, int length) {}
 
     private final Receiver receiver;
     private final int maxFrameBytes;
@@ -111,6 +121,9 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
     private int headerBytes;
     private byte[] body = {};
     private int bodyBytes;
+
+    /** A buffer that the receiver has read and not kept. It takes the next body that fits. */
+    private byte[] spare = {};
 
     /** The most memory allocated in advance for a body. Grows to the largest frame received. */
     private int allocationLimit = INITIAL_ALLOCATION_BYTES;
@@ -153,12 +166,14 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Runs a task on the event loop. If the loop has terminated, so has the connection, and the task is dropped. */
-    private static void onEventLoop(SharedSocket channel, Runnable task) {
+    /** Runs a task on the event loop. If the loop has terminated, so has the connection, and this returns false. */
+    private static boolean onEventLoop(SharedSocket channel, Runnable task) {
         try {
             channel.eventLoop().execute(task);
+            return true;
         } catch (RejectedExecutionException e) {
             LOG.debug("a frame connection has already ended: {}", e.toString());
+            return false;
         }
     }
 
@@ -171,29 +186,22 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
     void send(byte kind, Payload payload) {
         boolean pending;
         synchronized (this) {
-            pending = !closed && write(encode(kind, payload), payload);
+            pending = !closed && write(HEADER_BYTES + payload.size(), frame -> encode(kind, payload, frame), payload);
         }
         if (!pending) {
             payload.release();
         }
     }
 
-    private ByteBuffer encode(byte kind, Payload payload) {
-        int length = payload.size();
-        if (HEADER_BYTES + length > buffer.length && HEADER_BYTES + length <= MAX_REUSED_BYTES) {
-            buffer = new byte[Math.min(MAX_REUSED_BYTES, 2 * (HEADER_BYTES + length))];
-        }
-        byte[] bytes = HEADER_BYTES + length <= buffer.length ? buffer : new byte[HEADER_BYTES + length];
-        ByteBuffer frame = ByteBuffer.wrap(bytes, 0, HEADER_BYTES + length);
-        frame.put(kind).putInt(length).position(0);
+    private static void encode(byte kind, Payload payload, ByteBuffer frame) {
+        frame.put(kind).putInt(payload.size());
         try {
-            CodedOutputStream out = CodedOutputStream.newInstance(bytes, HEADER_BYTES, length);
+            CodedOutputStream out = CodedOutputStream.newInstance(frame);
             payload.writeTo(out);
             out.checkNoSpaceLeft();
         } catch (IOException e) {
             throw new UncheckedIOException("a payload differs from its declared size", e);
         }
-        return frame;
     }
 
     /**
@@ -248,33 +256,55 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
         return socket;
     }
 
-    /** Returns true if a remainder was queued for the event loop, which then releases the payload. */
-    private boolean write(ByteBuffer bytes, Payload payload) {
+    /**
+     * Writes {@code size} bytes, which {@code content} puts into a buffer. Returns true if a remainder was queued for the
+     * event loop, which then releases the payload.
+     */
+    private boolean write(int size, Consumer<ByteBuffer> content, Payload payload) {
         SharedSocket channel = socket;
         if (channel == null) {
+            ByteBuffer bytes = ByteBuffer.allocate(size);
+            content.accept(bytes);
             Objects.requireNonNull(beforeConnect, "an accepted connection must have a socket")
-                    .writeBytes(bytes);
+                    .writeBytes(bytes.array());
             return false;
         }
+        ByteBuf pooled = null;
         try {
+            // The system reads a large frame straight from pooled memory, which saves a copy and a large array.
+            pooled = size > MAX_REUSED_BYTES ? channel.alloc().directBuffer(size, size) : null;
+            ByteBuffer bytes = pooled == null ? reusedBuffer(size) : pooled.nioBuffer(0, size);
+            content.accept(bytes);
+            bytes.rewind();
             if (queuedBytes.get() == 0 && !encrypted) {
                 channel.write(bytes);
             }
             if (!bytes.hasRemaining()) {
                 return false;
             }
-            // Only the reused buffer needs a copy.
-            ByteBuf rest =
-                    bytes.capacity() > MAX_REUSED_BYTES ? Unpooled.wrappedBuffer(bytes) : Unpooled.copiedBuffer(bytes);
+            ByteBuf rest = pooled == null
+                    ? Unpooled.copiedBuffer(bytes)
+                    : pooled.retainedSlice(bytes.position(), bytes.remaining());
             queuedBytes.addAndGet(rest.readableBytes());
             // Queue it even on the event loop, where a direct write would overtake those queued by other threads.
-            onEventLoop(channel, () -> writeRest(channel, rest, payload));
+            if (!onEventLoop(channel, () -> writeRest(channel, rest, payload))) {
+                rest.release();
+            }
             return true;
         } catch (IOException | OutOfMemoryError e) {
             close();
             LOG.debug("closed the connection to {}: a write failed: {}", channel.remoteAddress(), e.toString());
             return false;
+        } finally {
+            ReferenceCountUtil.release(pooled);
         }
+    }
+
+    private ByteBuffer reusedBuffer(int size) {
+        if (size > buffer.length) {
+            buffer = new byte[Math.min(MAX_REUSED_BYTES, 2 * size)];
+        }
+        return ByteBuffer.wrap(buffer, 0, size);
     }
 
     private void writeRest(SharedSocket channel, ByteBuf rest, Payload payload) {
@@ -319,7 +349,7 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
         if (closed) {
             onEventLoop(newSocket, this::closeSocket);
         } else if (first != null) {
-            write(first.nioBuffer(), Payload.EMPTY);
+            write(first.readableBytes(), bytes -> bytes.put(first.nioBuffer()), Payload.EMPTY);
         }
     }
 
@@ -329,11 +359,12 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
         try {
             while (in.isReadable() && !endReceived && closeReason == null) {
                 read(in);
+                // At once, so that the next frame can use the same buffer.
+                deliver();
             }
         } finally {
             in.release();
         }
-        deliver();
     }
 
     /** Consumes the available bytes, up to the end of the current frame. */
@@ -345,7 +376,12 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
             if (headerBytes < HEADER_BYTES) {
                 return;
             }
-            body = new byte[Math.min(Math.max(0, length()), allocationLimit)];
+            if (spare.length > 0 && length() <= spare.length) {
+                body = spare;
+                spare = new byte[0];
+            } else {
+                body = new byte[Math.min(Math.max(0, length()), allocationLimit)];
+            }
             bodyBytes = 0;
         }
         int length = length();
@@ -362,7 +398,7 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
         bodyBytes += count;
         if (bodyBytes == length) {
             allocationLimit = Math.max(allocationLimit, length);
-            undelivered.add(new Frame(header[0], body));
+            undelivered.add(new Frame(header[0], body, length));
             endReceived = header[0] == END;
             headerBytes = 0;
             body = new byte[0];
@@ -383,7 +419,7 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
         try {
             for (Frame next = undelivered.peek(); next != null && maybeConsumeDemand(next); next = undelivered.peek()) {
                 undelivered.remove();
-                receiver.onFrame(next.kind, next.bytes);
+                deliver(next);
             }
         } finally {
             delivering = false;
@@ -395,6 +431,15 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
         if (closeReason != null && undelivered.isEmpty() && !closeReported) {
             closeReported = true;
             receiver.onClosed(closeReason);
+        }
+    }
+
+    private void deliver(Frame frame) {
+        byte[] bytes = frame.buffer;
+        if (frame.kind != MESSAGE || !receiver.maybeRead(ByteBuffer.wrap(bytes, 0, frame.length))) {
+            receiver.onFrame(frame.kind, bytes.length == frame.length ? bytes : Arrays.copyOf(bytes, frame.length));
+        } else if (bytes.length > spare.length && bytes.length <= MAX_SPARE_BYTES) {
+            spare = bytes;
         }
     }
 

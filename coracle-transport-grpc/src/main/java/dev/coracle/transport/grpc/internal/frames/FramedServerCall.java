@@ -11,6 +11,7 @@ import io.grpc.Status;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
@@ -18,6 +19,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Presents the server side of a {@link FrameConnection} as a gRPC call. */
 public final class FramedServerCall extends ServerCall<byte[], Payload> implements FrameConnection.Receiver {
+    /** A listener that can decode a message on the event loop, so that the connection reuses its buffer. */
+    public interface InPlaceReader {
+        /** Takes the message without keeping the buffer, or returns false to get it through {@code onMessage}. */
+        boolean maybeRead(ByteBuffer message);
+    }
+
     private final Attributes attributes;
     private final Executor executor;
     private final Listener<byte[]> listener;
@@ -97,6 +104,11 @@ public final class FramedServerCall extends ServerCall<byte[], Payload> implemen
     @Override
     public Attributes getAttributes() {
         return attributes;
+    }
+
+    @Override
+    public boolean maybeRead(ByteBuffer message) {
+        return listener instanceof InPlaceReader reader && reader.maybeRead(message);
     }
 
     @Override

@@ -22,6 +22,7 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.grpc.SynchronizationContext;
 import java.net.InetAddress;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -50,8 +51,10 @@ public final class InboundStream {
     private final ServerCall<byte[], Payload> call;
     private final SynchronizationContext serial;
 
+    /** Null until the peer is admitted. Set once, by a task of the serial context. */
+    private volatile @Nullable Handshake handshake;
+
     // Accessed only by tasks of the serial context.
-    private @Nullable Handshake handshake;
     private List<Message> pending = List.of();
     private int position;
     private int retryMillis = FIRST_RETRY_MILLIS;
@@ -164,6 +167,9 @@ public final class InboundStream {
     }
 
     private void onBatch(Batch batch, long sender) {
+        if (closed) {
+            return;
+        }
         if (batch.group() != config.group) {
             end(Status.INVALID_ARGUMENT.withDescription("Batch.group: " + Long.toUnsignedString(batch.group())
                     + " differs from the handshake's group " + Long.toUnsignedString(config.group)));
@@ -232,7 +238,23 @@ public final class InboundStream {
     }
 
     /** Moves gRPC's callbacks, which run on the event loops, into the serial context. */
-    private final class Callbacks extends ServerCall.Listener<byte[]> {
+    private final class Callbacks extends ServerCall.Listener<byte[]> implements FramedServerCall.InPlaceReader {
+        @Override
+        public boolean maybeRead(ByteBuffer frame) {
+            Handshake admitted = handshake;
+            if (admitted == null) {
+                return false;
+            }
+            try {
+                Batch batch = batchCodec.decode(frame);
+                serial.execute(() -> onBatch(batch, admitted.node()));
+                return true;
+            } catch (CodecException e) {
+                // onFrame reports it.
+                return false;
+            }
+        }
+
         @Override
         public void onMessage(byte[] frame) {
             serial.execute(() -> onFrame(frame));

@@ -44,6 +44,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -151,6 +152,30 @@ public class FrameConnectionTest {
             }
         }
         assertThat(commits).containsExactly(10L, 11L, 12L, 13L, 14L);
+    }
+
+    /** Both sides reuse their buffers, so no message may keep a part of one. */
+    @Test
+    void framesOfAllSizesKeepTheirBytesWhenLaterOnesArrive() throws Exception {
+        GrpcTransport a = open(config(1), new RecordingInbound());
+        a.setPeer(2, open(config(2), inbound).boundAddress());
+        greet(a, inbound, 1);
+        Random random = new Random(SEED);
+        List<byte[]> sent = new ArrayList<>();
+        List<byte[]> received = new ArrayList<>();
+        while (sent.size() < 60) {
+            for (int i = 0; i < 3; i++) {
+                byte[] data = new byte[1 + random.nextInt(1 << random.nextInt(20))];
+                random.nextBytes(data);
+                sent.add(data);
+                a.send(0, append(1, 2, sent.size(), data));
+                a.flush();
+            }
+            while (received.size() < sent.size()) {
+                inbound.next().entries().forEach(entry -> received.add(entry.data()));
+            }
+        }
+        assertThat(received.toArray()).isEqualTo(sent.toArray());
     }
 
     /** The network's thread writes for the others, too, and its own frames must not overtake theirs. */
