@@ -30,6 +30,9 @@ final class Housekeeping implements Agent {
     /** How much is written and synced at once: the log's own syncs may have to wait for that. */
     private static final int CHUNK_BYTES = 256 << 10;
 
+    /** So much is synced at once while the log's own syncs cover a chunk or more, and take that long anyway. */
+    private static final int BUSY_SYNC_BYTES = 4 * CHUNK_BYTES;
+
     private static final long RETRY_NANOS = 1_000_000_000;
 
     /** How often the mark of the last sync is written while the segment stays the same. */
@@ -59,7 +62,7 @@ final class Housekeeping implements Agent {
 
     private @Nullable Spare filling;
 
-    /** How much of {@link #filling} is zeros on the disk. */
+    /** How much of {@link #filling} is zeros. */
     private long filled;
 
     /** How long {@link #filling} is to be: longer than a segment if it was so before. */
@@ -74,6 +77,8 @@ final class Housekeeping implements Agent {
 
     /** What the last sync covered, as the log's writer says. */
     private volatile SyncedMark synced;
+
+    private volatile boolean largeSyncs;
 
     /** The last mark that was written, and the file of marks until a write of it fails. */
     private SyncedMark written;
@@ -124,6 +129,7 @@ final class Housekeeping implements Agent {
     /** Notes what a sync has made durable: after it, never before. */
     void noteSync(SyncedMark mark) {
         boolean cut = !mark.segment().equals(synced.segment());
+        largeSyncs = cut ? largeSyncs : mark.offset() - synced.offset() >= CHUNK_BYTES;
         synced = mark;
         if (cut) {
             wakeUp.run();
@@ -251,7 +257,7 @@ final class Housekeeping implements Agent {
         if (left > 0) {
             int length = (int) Math.min(zeros.capacity(), left);
             spare.file().write(zeros.clear().limit(length), filled);
-            if (length < left) {
+            if (length < left && (!largeSyncs || (filled + length) % BUSY_SYNC_BYTES == 0)) {
                 spare.file().sync();
             }
             filled += length;
