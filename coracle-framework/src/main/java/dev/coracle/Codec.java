@@ -1,5 +1,6 @@
 package dev.coracle;
 
+import dev.coracle.internal.records.BytesCodec;
 import dev.coracle.internal.records.EnumType;
 import dev.coracle.internal.records.ListCodec;
 import dev.coracle.internal.records.NullableCodec;
@@ -91,17 +92,7 @@ public interface Codec<T extends @Nullable Object> {
 
     /** Bytes as they are, copied each way. */
     static Codec<byte[]> bytes() {
-        return new Plain<>() {
-            @Override
-            public byte[] encode(byte[] value) {
-                return value.clone();
-            }
-
-            @Override
-            public byte[] decode(byte[] bytes) {
-                return bytes.clone();
-            }
-        };
+        return new BytesCodec();
     }
 
     /** No value at all, as no bytes: for state machines whose commands have no results. */

@@ -78,7 +78,7 @@ public final class CommandSender<C, R extends @Nullable Object> {
     /** Encodes and validates a command, then sends its task to the leader. */
     private <T extends @Nullable Object> CompletableFuture<T> send(
             C command, Duration timeout, Function<byte[], LeaderTask<T>> task) {
-        byte[] bytes = options.commands.encode(command);
+        byte[] bytes = options.format.commandCodec(options.commands).encode(command);
         Failure refusal = refusal(command, bytes);
         if (refusal != null) {
             return requests.failed(requests.exception(refusal));

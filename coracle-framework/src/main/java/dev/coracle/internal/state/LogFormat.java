@@ -1,5 +1,6 @@
 package dev.coracle.internal.state;
 
+import dev.coracle.Codec;
 import dev.coracle.EntryInfo;
 import dev.coracle.Member;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
@@ -25,6 +26,11 @@ public interface LogFormat {
 
     /** Wraps an application command as entry data. */
     byte[] wrap(byte[] command);
+
+    /** The codec for commands that pass {@link #wrap} or {@link #decode}. It need not copy them if those do. */
+    default <C> Codec<C> commandCodec(Codec<C> commands) {
+        return commands;
+    }
 
     /** Reads an entry's data. */
     Envelope decode(byte[] data) throws MalformedException;

@@ -1,9 +1,11 @@
 package dev.coracle.internal.state;
 
+import dev.coracle.Codec;
 import dev.coracle.EntryInfo;
 import dev.coracle.Member;
 import dev.coracle.codec.EtcdConfChangeCodec;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.records.BytesCodec;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.ConfChangeCodec;
 import dev.coracle.raft.ConfChangeV2;
@@ -39,6 +41,11 @@ public final class NativeFormat implements LogFormat {
     @Override
     public byte[] wrap(byte[] command) {
         return Envelope.wrap(command);
+    }
+
+    @Override
+    public <C> Codec<C> commandCodec(Codec<C> commands) {
+        return BytesCodec.uncopied(commands);
     }
 
     @Override

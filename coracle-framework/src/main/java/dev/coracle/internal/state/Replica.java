@@ -90,7 +90,7 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
             LogFormat format,
             boolean olderMembers) {
         this.machine = machine;
-        this.commands = commands;
+        this.commands = format.commandCodec(commands);
         this.encodeResult = results::encode;
         this.formatter = formatter;
         this.stateText = stateText;

@@ -1,0 +1,25 @@
+package dev.coracle.internal.records;
+
+import dev.coracle.Codec;
+import org.jspecify.annotations.Nullable;
+
+/** The implementation of {@link Codec#bytes}. */
+public final class BytesCodec implements Codec.Plain<byte[]> {
+    private static final Codec<byte[]> UNCOPIED = Codec.of(value -> value, bytes -> bytes);
+
+    /** A codec with the same bytes, for a caller that copies them itself. It may return and keep the array it is given. */
+    @SuppressWarnings("unchecked") // T is byte[] where the codec is this class.
+    public static <T extends @Nullable Object> Codec<T> uncopied(Codec<T> codec) {
+        return codec instanceof BytesCodec ? (Codec<T>) UNCOPIED : codec;
+    }
+
+    @Override
+    public byte[] encode(byte[] value) {
+        return value.clone();
+    }
+
+    @Override
+    public byte[] decode(byte[] bytes) {
+        return bytes.clone();
+    }
+}
