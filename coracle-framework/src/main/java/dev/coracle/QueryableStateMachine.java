@@ -1,5 +1,8 @@
 package dev.coracle;
 
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,4 +18,17 @@ public interface QueryableStateMachine<C, R extends @Nullable Object> extends St
      * The message of what it throws reaches the client in a {@link CommandRefusedException}; the member continues.
      */
     R query(C query);
+
+    /**
+     * Answers a question now or later: a long read on another thread, or a {@link RaftClient#poll} when a command has made it
+     * true. The members call this method alone, like {@link #query}; by default it calls that.
+     *
+     * <p>The thread that completes the stage also encodes the answer. Unanswered questions count among the member's pending
+     * requests, so limit their number.
+     *
+     * @param timeLeft after this time the client gets a timeout, and the stage is ignored. Answer "nothing yet" before.
+     */
+    default CompletionStage<R> queryAsync(C query, Duration timeLeft) {
+        return CompletableFuture.completedFuture(query(query));
+    }
 }

@@ -268,6 +268,11 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
         return engine.file().clusterName();
     }
 
+    /** The cluster's id, which is never 0. A cluster that was restored or recovered has a new one. */
+    public long clusterId() {
+        return engine.file().clusterId();
+    }
+
     /** Whose protocol the cluster speaks. */
     public Dialect dialect() {
         return engine.file().dialect();

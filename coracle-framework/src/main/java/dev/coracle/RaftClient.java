@@ -215,7 +215,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
      * was acknowledged before. The members' state machine must be a {@link QueryableStateMachine}.
      */
     public CompletableFuture<R> query(C question) {
-        return commands.query(question, commands.timeout());
+        return query(question, commands.timeout());
     }
 
     /**
@@ -224,7 +224,17 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
      * @param timeout how long it may take, greater than 0
      */
     public CompletableFuture<R> query(C question, Duration timeout) {
-        return commands.query(question, timeout);
+        return commands.query(question, timeout, false);
+    }
+
+    /**
+     * Asks a question whose answer the state machine may hold back, see {@link QueryableStateMachine#queryAsync}. Unlike with
+     * {@link #query}, the client does not look for another leader just because the answer takes its time.
+     *
+     * @param timeout how long it may take, greater than 0
+     */
+    public CompletableFuture<R> poll(C question, Duration timeout) {
+        return commands.query(question, timeout, true);
     }
 
     /** Opens a session, as {@link Raft#openSession} does. */

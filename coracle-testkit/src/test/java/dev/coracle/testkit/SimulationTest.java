@@ -45,6 +45,7 @@ class SimulationTest {
                     "Raft.dialect/0",
                     "Raft.certificateExpiry/0",
                     "Raft.clusterName/0",
+                    "Raft.clusterId/0",
                     "Raft.applicationVersion/0",
                     "Raft.lowestApplicationVersion/0",
                     "Raft.requiredApplicationVersion/0",
@@ -53,6 +54,8 @@ class SimulationTest {
                     "ClientSession.nextSequence/0"),
             "sends nothing; the commands of the resumed session are operations",
             List.of("Raft.session/2", "RaftClient.session/2"),
+            "the store's simulation waits for locks and events by it",
+            List.of("RaftClient.poll/2"),
             "has no deadline; the simulation learns of every stop by it",
             List.of("Raft.stopped/0"));
 

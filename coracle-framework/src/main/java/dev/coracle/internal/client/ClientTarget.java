@@ -207,7 +207,7 @@ final class ClientTarget {
             markAlive();
         } else if (!pending.isEmpty()) {
             lastUsedTick = ticks;
-            stalledTicks++;
+            stalledTicks = acceptsRequests() && onlyWaits() ? 0 : stalledTicks + 1;
         } else {
             stalledTicks = 0;
         }
@@ -231,6 +231,11 @@ final class ClientTarget {
         if (stalledTicks > 1 || (refresh && relays)) {
             route.searchUnlessReplaced(this);
         }
+    }
+
+    /** Whether all pending calls are polls. For those, only the pings tell whether the member is well. */
+    private boolean onlyWaits() {
+        return pending.values().stream().allMatch(call -> call.attempt.task().mayWait());
     }
 
     private void retryStalledCalls(long silentNanos) {

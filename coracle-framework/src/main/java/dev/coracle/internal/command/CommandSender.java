@@ -17,7 +17,6 @@ import dev.coracle.internal.state.Sessions;
 import dev.coracle.internal.version.VersionGate;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
-import dev.coracle.raft.Check;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -101,16 +100,11 @@ public final class CommandSender<C, R extends @Nullable Object> {
         return promise;
     }
 
-    public CompletableFuture<R> query(C query, Duration timeout) {
+    public CompletableFuture<R> query(C query, Duration timeout, boolean mayWait) {
         byte[] bytes = options.commands.encode(query);
         return bytes.length > options.maxEntryBytes
                 ? requests.failed(requests.exception(tooLarge(bytes)))
-                : requests.send(
-                        new QueryTask<>(bytes, options.results, ignored -> {
-                            throw Check.unreachable("a client does not lead");
-                        }),
-                        bytes.length,
-                        timeout);
+                : requests.send(new QueryTask<>(bytes, options.results, null, mayWait), bytes.length, timeout);
     }
 
     /** The reason why a command must not enter the log, or null if it is valid. */

@@ -1,8 +1,6 @@
 package dev.coracle.internal.command;
 
 import dev.coracle.Codec;
-import dev.coracle.CommandRefusedException;
-import dev.coracle.internal.application.ApplicationCode;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
@@ -11,19 +9,19 @@ import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.TaskCodec;
 import dev.coracle.internal.request.TaskContext;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
-import java.util.function.Function;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Runs a query on the leader's state machine.
  *
  * @param query the encoded query, which is not written to the log
- * @param machine evaluates the query on the leader
+ * @param runner evaluates the query; null in a client
+ * @param mayWait see {@link LeaderTask#mayWait}
  */
-public record QueryTask<R extends @Nullable Object>(byte[] query, Codec<R> results, Function<byte[], R> machine)
-        implements LeaderTask<R> {
+public record QueryTask<R extends @Nullable Object>(
+        byte[] query, Codec<R> results, @Nullable QueryRunner<?, R> runner, boolean mayWait) implements LeaderTask<R> {
     @Override
     public int kind() {
         return CallKind.QUERY;
@@ -51,20 +49,8 @@ public record QueryTask<R extends @Nullable Object>(byte[] query, Codec<R> resul
 
     @Override
     public void perform(TaskContext local, long deadlineNanos, Reply<R> reply) {
-        local.node().read(deadlineNanos, Replies.onDone(reply, index -> {
-            R result;
-            try {
-                result = ApplicationCode.call(machine, query);
-            } catch (ApplicationCode.FailedException e) {
-                reply.failed(Replies.failure(
-                        Failure.Kind.COMMAND_REFUSED,
-                        e.thrown() instanceof CommandRefusedException refusal
-                                ? refusal.getMessage()
-                                : "the query threw: " + e.getMessage()));
-                return;
-            }
-            reply.done(result);
-        }));
+        QueryRunner<?, R> machine = Objects.requireNonNull(runner, "a client does not lead");
+        local.node().read(deadlineNanos, Replies.onDone(reply, index -> machine.run(query, deadlineNanos, reply)));
     }
 
     @Override

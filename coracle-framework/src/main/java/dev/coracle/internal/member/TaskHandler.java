@@ -1,7 +1,5 @@
 package dev.coracle.internal.member;
 
-import dev.coracle.CommandRefusedException;
-import dev.coracle.QueryableStateMachine;
 import dev.coracle.internal.application.ApplicationCode;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
@@ -9,6 +7,7 @@ import dev.coracle.internal.command.CloseSessionTask;
 import dev.coracle.internal.command.OpenSessionTask;
 import dev.coracle.internal.command.ProposeTask;
 import dev.coracle.internal.command.ProposeWithIndexTask;
+import dev.coracle.internal.command.QueryRunner;
 import dev.coracle.internal.command.QueryTask;
 import dev.coracle.internal.command.SessionProposeTask;
 import dev.coracle.internal.local.NodeSlot;
@@ -51,6 +50,7 @@ final class TaskHandler<C, R extends @Nullable Object> {
     private final Supplier<@Nullable TaskContext> context;
     private final MemberRoute route;
     private final VersionGate gate;
+    private final QueryRunner<C, R> queries;
 
     TaskHandler(
             Settings<C, R, ?> settings,
@@ -65,6 +65,7 @@ final class TaskHandler<C, R extends @Nullable Object> {
         this.context = context;
         this.route = route;
         this.gate = gate;
+        queries = new QueryRunner<>(settings.machine, settings.commands, route);
     }
 
     /** Whether the results in replies are wrapped by {@code Codec.nullable}. */
@@ -110,7 +111,7 @@ final class TaskHandler<C, R extends @Nullable Object> {
         return switch (kind) {
             case CallKind.JOIN_TICKET -> ReserveIdTask.read(in);
             case CallKind.JOIN -> JoinTask.read(in);
-            case CallKind.QUERY -> new QueryTask<>(in.rest(), settings.results, this::runQuery);
+            case CallKind.QUERY -> new QueryTask<>(in.rest(), settings.results, queries, false);
             case CallKind.ANNOUNCE -> AnnounceTask.read(in);
             case CallKind.REMOVE -> RemoveTask.read(in);
             case CallKind.LEAVE_JOINT -> new LeaveJointTask();
@@ -122,15 +123,6 @@ final class TaskHandler<C, R extends @Nullable Object> {
             case CallKind.CLOSE_SESSION -> CloseSessionTask.read(in);
             default -> throw new MalformedException("kind", kind + " is not known here");
         };
-    }
-
-    /** Runs a query on the state machine. Called on the applier thread. */
-    private R runQuery(byte[] query) {
-        if (settings.machine instanceof QueryableStateMachine<C, R> queryable) {
-            return queryable.query(settings.commands.decode(query));
-        }
-        throw new CommandRefusedException("the state machine does not support client queries: let "
-                + settings.machine.getClass().getName() + " implement QueryableStateMachine");
     }
 
     private <T extends @Nullable Object> void perform(

@@ -31,6 +31,11 @@ public interface LeaderTask<T extends @Nullable Object> {
         return false;
     }
 
+    /** Whether the leader may hold the reply back, so that its absence says nothing about the leader. */
+    default boolean mayWait() {
+        return false;
+    }
+
     /** Encodes the task's arguments. */
     void write(ByteWriter out);
 

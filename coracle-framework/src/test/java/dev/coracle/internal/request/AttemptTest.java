@@ -167,7 +167,7 @@ class AttemptTest {
         script.answer(
                 TaskCodec.failure(failure(Failure.Kind.TIMED_OUT)),
                 TaskCodec.failure(failure(Failure.Kind.COMMAND_REFUSED)));
-        assertThat(certainty(requests.query("x", requests.timeout()))).isEqualTo(NOT_DONE);
+        assertThat(certainty(requests.query("x", requests.timeout(), false))).isEqualTo(NOT_DONE);
     }
 
     @Test
