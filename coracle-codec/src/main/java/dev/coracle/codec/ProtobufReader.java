@@ -1,6 +1,8 @@
 package dev.coracle.codec;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
 import dev.coracle.raft.Check;
 import java.io.IOException;
@@ -115,6 +117,11 @@ public final class ProtobufReader {
         } catch (IOException e) {
             throw malformed(field, "unreadable: " + e.getMessage());
         }
+    }
+
+    /** The same, immutable. */
+    public ByteString byteString(String field) throws CodecException {
+        return UnsafeByteOperations.unsafeWrap(bytes(field));
     }
 
     /** A text, which must be UTF-8. */

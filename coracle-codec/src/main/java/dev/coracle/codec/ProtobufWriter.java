@@ -1,5 +1,6 @@
 package dev.coracle.codec;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.WireFormat;
 import dev.coracle.raft.Bytes;
@@ -70,6 +71,18 @@ public final class ProtobufWriter {
     public void bytes(int number, Bytes value) throws IOException {
         if (!value.isEmpty()) {
             bytes(number, value.array());
+        }
+    }
+
+    /** Bytes, which are not copied. */
+    public void byteString(int number, ByteString value) throws IOException {
+        if (value.isEmpty() && presence == Presence.IMPLICIT) {
+            return;
+        }
+        if (out == null) {
+            size += CodedOutputStream.computeBytesSize(number, value);
+        } else {
+            out.writeBytes(number, value);
         }
     }
 

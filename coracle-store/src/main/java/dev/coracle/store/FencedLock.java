@@ -1,0 +1,30 @@
+package dev.coracle.store;
+
+import dev.coracle.RaftException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.locks.Lock;
+
+/**
+ * A lock that one holder in the cluster has at a time. Waiters are served in the order of their arrival, and a process that
+ * dies loses its locks when its lease ends. While the cluster is unavailable, waiters keep trying.
+ *
+ * <p>{@link #acquire} gives a {@link Hold} that belongs to no thread, and is not reentrant. The methods of {@link Lock} tie a
+ * hold to the calling thread, and are reentrant. With a lost hold, {@link #unlock} and a reentrant {@link #lock} throw {@link
+ * HoldLostException}. There are no conditions.
+ *
+ * <p>All methods that wait throw {@link StoreException} if the store is full, and {@link RaftException} if it is closed.
+ */
+public interface FencedLock extends Lock {
+    /** Waits until the lock is acquired. */
+    Hold acquire() throws InterruptedException;
+
+    /**
+     * Waits up to a time; empty if others had the lock or the cluster did not answer. However short the time is, the cluster
+     * gets up to two seconds for its first answer.
+     */
+    Optional<Hold> tryAcquire(Duration timeout) throws InterruptedException;
+
+    /** The hold that the calling thread has taken with a method of {@link Lock}, for its token. */
+    Optional<Hold> currentHold();
+}

@@ -1,0 +1,166 @@
+package dev.coracle.store;
+
+import dev.coracle.Codec;
+import dev.coracle.Raft;
+import dev.coracle.RaftBuilder;
+import dev.coracle.RaftClient;
+import dev.coracle.StartException;
+import dev.coracle.World;
+import dev.coracle.node.StorageException;
+import dev.coracle.store.internal.client.Cluster;
+import dev.coracle.store.internal.client.RemoteCluster;
+import dev.coracle.store.internal.facade.DefaultStore;
+import dev.coracle.store.internal.member.StoreMachine;
+import dev.coracle.store.internal.member.StoreMember;
+import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.wire.Wire;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Locks, elections, maps and counters that the processes of an application share. Three or five processes with disks {@link
+ * #start} a member each, and any others {@link #connect}. Any thread may use a store and its structures.
+ *
+ * <pre>{@code
+ * try (Store store = Store.start(member -> member.raftAddress(address).dataDirectory(data).members(three));
+ *         Hold hold = store.lock("billing").acquire()) {
+ *     ledger.book(invoice, hold.token()); // The ledger refuses tokens lower than it has seen.
+ * }
+ * }</pre>
+ *
+ * <p>Structures need not be created, and getting one asks nobody. Names have 1 to 1,024 characters. A lock and an election of
+ * the same name are the same thing.
+ */
+public interface Store extends AutoCloseable {
+    /** Collects the settings of a store that do not belong to its member or client. */
+    final class Builder {
+        private Duration leaseTtl = Duration.ofSeconds(10);
+        private Duration requestTimeout = Duration.ofSeconds(5);
+        private @Nullable World world;
+
+        private Builder() {}
+
+        /**
+         * After how long the locks of this process are free if it dies. Its holds are lost if it cannot reach the cluster for
+         * a half to three quarters of that time. From 100 ms to a day, default 10 s.
+         */
+        public Builder leaseTtl(Duration value) {
+            leaseTtl = within("leaseTtl", value, Duration.ofMillis(100));
+            return this;
+        }
+
+        /** How long a request may take. From 1 ms to a day, default 5 s. */
+        public Builder requestTimeout(Duration value) {
+            requestTimeout = within("requestTimeout", value, Duration.ofMillis(1));
+            return this;
+        }
+
+        /** Runs the store in a world of somebody else's making, a simulated one for example. */
+        public Builder world(World value) {
+            world = Objects.requireNonNull(value, "world");
+            return this;
+        }
+
+        private static Duration within(String setting, Duration value, Duration least) {
+            if (value.compareTo(least) < 0 || value.compareTo(Duration.ofDays(1)) > 0) {
+                throw new IllegalArgumentException(
+                        setting + ": " + value + " must be from " + least.toMillis() + " ms to a day");
+            }
+            return value;
+        }
+
+        /**
+         * Starts a member, as {@link RaftBuilder#start()} does.
+         *
+         * @param member sets at least the address and the directory. The store sets the command check, the entry size and the callback executor itself.
+         */
+        public Store start(Consumer<RaftBuilder<?, ?, ?>> member) throws StartException, StorageException {
+            World actual = world == null ? World.real() : world;
+            StoreMachine machine = new StoreMachine(actual.clock());
+            RaftBuilder<Request, Reply, StoreMachine> builder =
+                    Raft.builder(machine, Wire.REQUESTS, Wire.REPLIES).requestTimeout(requestTimeout);
+            member.accept(builder);
+            machine.configure(builder);
+            // Only start() keeps the process alive if the member's threads are no daemons.
+            return open(
+                    new StoreMember(world == null ? builder.start() : builder.start(actual), machine, actual), actual);
+        }
+
+        /**
+         * Connects to members. None is asked before the first request.
+         *
+         * @param client sets at least the addresses
+         */
+        public Store connect(Consumer<RaftClient.Builder<?, ?>> client) {
+            World actual = world == null ? World.real() : world;
+            RaftClient.Builder<Request, Reply> builder =
+                    RaftClient.builder(Wire.REQUESTS, Wire.REPLIES).requestTimeout(requestTimeout);
+            client.accept(builder);
+            builder.maxEntryBytes(Wire.MAX_ENTRY_BYTES).callbackExecutor(Runnable::run);
+            return open(new RemoteCluster(builder.open(actual)), actual);
+        }
+
+        private Store open(Cluster cluster, World actual) {
+            return new DefaultStore(cluster, actual, leaseTtl, requestTimeout);
+        }
+    }
+
+    /** Begins to configure a store. */
+    static Builder builder() {
+        return new Builder();
+    }
+
+    /** Starts a member with the defaults, see {@link Builder#start}. */
+    static Store start(Consumer<RaftBuilder<?, ?, ?>> member) throws StartException, StorageException {
+        return builder().start(member);
+    }
+
+    /** Connects to members with the defaults. One address that answers is enough. */
+    static Store connect(String... addresses) {
+        return connect(List.of(addresses));
+    }
+
+    /** The same from a list. */
+    static Store connect(List<String> addresses) {
+        return builder().connect(client -> client.addresses(addresses));
+    }
+
+    /** The lock of a name. Its keys are below {@code name/}, where {@code etcdctl lock} queues too. */
+    FencedLock lock(String name);
+
+    /** The election of a name. */
+    Election election(String name);
+
+    /** The map of a name. Its keys are below {@code map:name/}. */
+    <V> StoreMap<V> map(String name, Codec<V> values);
+
+    /** The counter of a name. Its key is {@code counter:name}. */
+    Counter counter(String name);
+
+    /** The keys and leases themselves. */
+    Keys keys();
+
+    /** Asks for the store's size. Blocks. */
+    StoreStatus status();
+
+    /** Changes the limits on all members. Blocks. Nothing is deleted if the store is larger already. */
+    void setLimits(StoreLimits limits);
+
+    /** What this process does with the store. Asks nobody. */
+    StoreActivity activity();
+
+    /** The member, for its status, its backups and changes of members; empty in a process that has connected. */
+    Optional<Raft<?, ?, ?>> member();
+
+    /**
+     * Ends the watches, gives up all holds, which count as lost, and closes the member or the client. If the cluster does not
+     * confirm that within two seconds, the locks become free when the lease ends.
+     */
+    @Override
+    void close();
+}

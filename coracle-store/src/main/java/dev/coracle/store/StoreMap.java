@@ -1,0 +1,65 @@
+package dev.coracle.store;
+
+import dev.coracle.RaftException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+
+/**
+ * A replicated map with text keys. All methods are linearizable, and block for up to the request timeout. They throw {@link
+ * StoreException} if the store refuses, and {@link RaftException} if the cluster fails; its certainty says whether a change may
+ * have been made. No change is ever made twice. A method that sets a value without a TTL makes the entry permanent.
+ *
+ * @param <V> the values, which are never null
+ */
+public interface StoreMap<V> {
+    /**
+     * Follows a map. Its methods are called one at a time.
+     *
+     * @param <V> the values
+     */
+    interface Listener<V> {
+        /** The whole content: first, and again if the listener has fallen behind the history. It replaces all before. */
+        void onContent(Map<String, V> content);
+
+        /** A key has got a value, or was removed if that is empty. */
+        void onChange(String key, Optional<V> value);
+    }
+
+    /** The value of a key. */
+    Optional<V> get(String key);
+
+    /** Sets a key. */
+    void put(String key, V value);
+
+    /** Sets a key that is removed after a time, and never earlier. */
+    void put(String key, V value, Duration ttl);
+
+    /** Sets a key unless it has a value, and tells whether it did. */
+    boolean putIfAbsent(String key, V value);
+
+    /** The same for a key that is removed after a time. */
+    boolean putIfAbsent(String key, V value, Duration ttl);
+
+    /** Sets a key if its value equals {@code expected}, and tells whether it did. */
+    boolean replace(String key, V expected, V value);
+
+    /**
+     * Replaces a key's value, or its absence, by what a function makes of it, and returns that. The function runs on the
+     * calling thread, and again if the key has changed meanwhile.
+     */
+    Optional<V> compute(String key, UnaryOperator<Optional<V>> function);
+
+    /** Removes a key, and tells whether it had a value. */
+    boolean remove(String key);
+
+    /** The number of keys. */
+    long size();
+
+    /** A copy of the content at one moment, in the order of the keys' UTF-8 bytes. */
+    Map<String, V> toMap();
+
+    /** Tells a listener the content, and then every change, in order. */
+    Watch watch(Listener<V> listener);
+}

@@ -1,0 +1,40 @@
+package dev.coracle.store.internal.client;
+
+import dev.coracle.ClientSession;
+import dev.coracle.Raft;
+import dev.coracle.store.StoreStatus;
+import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.Request;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** The way to the store's state machine: through this process's own member, or through a client. */
+public interface Cluster extends AutoCloseable {
+    /** The reason with which a member refuses everything until the state is bound to its cluster. */
+    String STARTING = "the store is starting";
+
+    /** Proposes a command outside of any session. */
+    CompletableFuture<Reply> propose(Request.Command command, Duration timeout);
+
+    CompletableFuture<ClientSession<Request, Reply>> openSession();
+
+    /** Asks linearizably. */
+    CompletableFuture<Reply> ask(Request.Question question, Duration timeout);
+
+    /** Asks a question that waits, and whose answer may come from a member that lags. */
+    CompletableFuture<Reply> poll(Request.Question question, Duration timeout);
+
+    /** Whether no request will ever succeed again. */
+    boolean hasStopped();
+
+    Optional<Raft<?, ?, ?>> member();
+
+    /** The status of this member's own state; null in a client. */
+    @Nullable
+    StoreStatus localStatus();
+
+    @Override
+    void close();
+}

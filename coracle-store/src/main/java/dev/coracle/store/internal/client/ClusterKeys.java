@@ -1,0 +1,117 @@
+package dev.coracle.store.internal.client;
+
+import dev.coracle.store.Event;
+import dev.coracle.store.Keys;
+import dev.coracle.store.Lease;
+import dev.coracle.store.Op;
+import dev.coracle.store.Result;
+import dev.coracle.store.Span;
+import dev.coracle.store.StoreException;
+import dev.coracle.store.Watch;
+import dev.coracle.store.internal.model.Names;
+import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.model.Validation;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/** The implementation of {@link Keys}. */
+public final class ClusterKeys implements Keys {
+    private final Requests requests;
+    private final Watches watches;
+
+    public ClusterKeys(Requests requests, Watches watches) {
+        this.requests = requests;
+        this.watches = watches;
+    }
+
+    @Override
+    public CompletableFuture<Result.Get> get(Op.Get get) {
+        return get.sort() == Op.Get.Sort.KEY && !get.descending()
+                ? PagedRead.of(requests, get).thenApply(PagedRead.Content::result)
+                : only(requests.ask(new Request.Read(Op.all(get))), Result.Get.class);
+    }
+
+    @Override
+    public CompletableFuture<Result.Put> put(Op.Put put) {
+        return only(write(Op.all(put)), Result.Put.class);
+    }
+
+    @Override
+    public CompletableFuture<Result.Delete> delete(Op.Delete delete) {
+        return only(write(Op.all(delete)), Result.Delete.class);
+    }
+
+    @Override
+    public CompletableFuture<Result.Txn> txn(Op.Txn txn) {
+        try {
+            // This bounds the nesting, which the next step walks.
+            Validation.check(new Request.Write(txn));
+        } catch (StoreException refusal) {
+            return CompletableFuture.failedFuture(refusal);
+        }
+        return (Validation.mayWrite(txn) ? write(txn) : requests.ask(new Request.Read(txn)))
+                .thenApply(reply -> ((Reply.Ran) reply).result());
+    }
+
+    private CompletableFuture<Reply> write(Op.Txn txn) {
+        return once(new Request.Write(txn));
+    }
+
+    private CompletableFuture<Reply> once(Request.Command command) {
+        return requests.once(command, requests.timeout());
+    }
+
+    private static <T extends Result> CompletableFuture<T> only(CompletableFuture<Reply> ran, Class<T> type) {
+        return ran.thenApply(
+                reply -> type.cast(((Reply.Ran) reply).result().results().get(0)));
+    }
+
+    @Override
+    public CompletableFuture<Long> compact(long revision) {
+        return once(new Request.Compact(revision)).thenApply(ClusterKeys::revisionOf);
+    }
+
+    @Override
+    public CompletableFuture<Lease> grant(Duration ttl) {
+        return once(new Request.Grant(0, Validation.ttlMillis("ttl", ttl))).thenApply(ClusterKeys::leaseOf);
+    }
+
+    @Override
+    public CompletableFuture<Lease> renew(long lease) {
+        return once(new Request.Renew(lease)).thenApply(ClusterKeys::leaseOf);
+    }
+
+    @Override
+    public CompletableFuture<Long> revoke(long lease) {
+        return once(new Request.Revoke(lease)).thenApply(ClusterKeys::revisionOf);
+    }
+
+    @Override
+    public CompletableFuture<Lease> lease(long lease) {
+        return requests.ask(new Request.Inspect(lease, true)).thenApply(ClusterKeys::leaseOf);
+    }
+
+    private static long revisionOf(Reply reply) {
+        return ((Reply.Done) reply).revision();
+    }
+
+    private static Lease leaseOf(Reply reply) {
+        return ((Reply.OfLease) reply).lease();
+    }
+
+    @Override
+    public Watch watch(Span span, long fromRevision, Consumer<List<Event>> listener) {
+        if (span.isEmpty() || span.key().isEmpty()) {
+            throw new IllegalArgumentException("span: " + Names.quote(span.key()) + " to " + Names.quote(span.end())
+                    + " must begin with a key that is not empty, and end behind it");
+        }
+        if (fromRevision <= 0) {
+            throw new IllegalArgumentException("fromRevision: " + fromRevision + " must be greater than 0");
+        }
+        return watches.follow(span, fromRevision, Objects.requireNonNull(listener, "listener"));
+    }
+}

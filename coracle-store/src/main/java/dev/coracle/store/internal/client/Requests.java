@@ -1,0 +1,129 @@
+package dev.coracle.store.internal.client;
+
+import dev.coracle.RaftException;
+import dev.coracle.store.StoreException;
+import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.wire.Wire;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/**
+ * Sends checked requests to the cluster. Repeats them while the store is starting or a session has expired, and turns refusals
+ * into {@link StoreException}s. Thread-safe.
+ */
+public final class Requests {
+    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+    /** A poll lasts most of this time if nothing happens. */
+    private static final Duration POLL_TIMEOUT = Duration.ofSeconds(10);
+
+    private final Cluster cluster;
+    private final Scheduler scheduler;
+    private final Duration timeout;
+    private final SessionPool sessions;
+    private volatile boolean closed;
+
+    public Requests(Cluster cluster, Scheduler scheduler, Duration timeout) {
+        this.cluster = cluster;
+        this.scheduler = scheduler;
+        this.timeout = timeout;
+        sessions = new SessionPool(cluster);
+    }
+
+    public Duration timeout() {
+        return timeout;
+    }
+
+    /** Proposes a command in a session, which repeats it as needed and applies it once. */
+    public CompletableFuture<Reply> once(Request.Command command, Duration limit) {
+        return send(command, limit, timeLeft -> sessions.propose(command, timeLeft));
+    }
+
+    /** Proposes a command without a session. An unknown outcome is reported to the caller. */
+    public CompletableFuture<Reply> propose(Request.Command command, Duration limit) {
+        return send(command, limit, timeLeft -> cluster.propose(command, timeLeft.get()));
+    }
+
+    public CompletableFuture<Reply> ask(Request.Question question) {
+        return send(question, timeout, timeLeft -> cluster.ask(question, timeLeft.get()));
+    }
+
+    public CompletableFuture<Reply> poll(Request.Question question) {
+        return send(question, POLL_TIMEOUT, timeLeft -> cluster.poll(question, timeLeft.get()));
+    }
+
+    /** Runs a task after a pause, and returns true, if the request that has failed is worth repeating. */
+    public boolean maybeRetry(Throwable failure, Runnable again) {
+        boolean worthIt = !hasStopped() && Failures.isTemporary(failure);
+        if (worthIt) {
+            scheduler.schedule(again, PAUSE_NANOS);
+        }
+        return worthIt;
+    }
+
+    public boolean hasStopped() {
+        return closed || cluster.hasStopped();
+    }
+
+    /** Refuses further requests, and closes the sessions. */
+    public CompletableFuture<?> close() {
+        closed = true;
+        return sessions.close();
+    }
+
+    /** Makes one try. */
+    private interface Sender {
+        CompletableFuture<Reply> send(Supplier<Duration> timeLeft);
+    }
+
+    private CompletableFuture<Reply> send(Request request, Duration limit, Sender sender) {
+        CompletableFuture<Reply> outcome = new CompletableFuture<>();
+        try {
+            Wire.check(request);
+        } catch (StoreException refusal) {
+            return CompletableFuture.failedFuture(refusal);
+        }
+        tryOnce(sender, scheduler.nanoTime() + limit.toNanos(), outcome);
+        return outcome;
+    }
+
+    private void tryOnce(Sender sender, long deadlineNanos, CompletableFuture<Reply> outcome) {
+        if (hasStopped()) {
+            outcome.completeExceptionally(Failures.stopped());
+            return;
+        }
+        var unused = sender.send(() -> Duration.ofNanos(Math.max(1, deadlineNanos - scheduler.nanoTime())))
+                .whenComplete((reply, failure) -> {
+                    if (failure != null) {
+                        onFailure(failure, sender, deadlineNanos, outcome);
+                    } else if (reply instanceof Reply.Refused refused) {
+                        outcome.completeExceptionally(new StoreException(refused.kind(), refused.text()));
+                    } else {
+                        outcome.complete(reply);
+                    }
+                });
+    }
+
+    private void onFailure(Throwable failure, Sender sender, long deadlineNanos, CompletableFuture<Reply> outcome) {
+        RaftException raft = RaftException.of(failure);
+        boolean expired = raft.kind() == RaftException.Kind.SESSION_EXPIRED
+                && raft.certainty() != RaftException.Certainty.UNKNOWN;
+        if (!expired && !Failures.isStarting(failure)) {
+            outcome.completeExceptionally(raft);
+        } else if (deadlineNanos - scheduler.nanoTime() <= PAUSE_NANOS) {
+            outcome.completeExceptionally(Failures.retryable(
+                    expired ? raft.kind() : RaftException.Kind.NO_LEADER,
+                    expired
+                            ? String.valueOf(raft.getMessage())
+                            : "the store has not started in time; does a majority of its members run?"));
+        } else {
+            // The outcome may complete within the try, and its callbacks must stay off the timer's thread.
+            scheduler.schedule(
+                    () -> scheduler.callbacks().execute(() -> tryOnce(sender, deadlineNanos, outcome)),
+                    expired ? 0 : PAUSE_NANOS);
+        }
+    }
+}

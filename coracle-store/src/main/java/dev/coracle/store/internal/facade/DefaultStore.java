@@ -1,0 +1,118 @@
+package dev.coracle.store.internal.facade;
+
+import dev.coracle.Codec;
+import dev.coracle.Raft;
+import dev.coracle.World;
+import dev.coracle.store.Counter;
+import dev.coracle.store.Election;
+import dev.coracle.store.FencedLock;
+import dev.coracle.store.Keys;
+import dev.coracle.store.Store;
+import dev.coracle.store.StoreActivity;
+import dev.coracle.store.StoreLimits;
+import dev.coracle.store.StoreMap;
+import dev.coracle.store.StoreStatus;
+import dev.coracle.store.internal.client.Cluster;
+import dev.coracle.store.internal.client.ClusterKeys;
+import dev.coracle.store.internal.client.Requests;
+import dev.coracle.store.internal.client.Scheduler;
+import dev.coracle.store.internal.client.Watches;
+import dev.coracle.store.internal.lock.Locks;
+import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.Request;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/** Assembles a {@link Store} on a member or a client, and closes its parts in order. */
+public final class DefaultStore implements Store {
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
+
+    private final Cluster cluster;
+    private final Scheduler scheduler;
+    private final Requests requests;
+    private final Watches watches;
+    private final Keys keys;
+    private final Locks locks;
+    private final AtomicBoolean closed = new AtomicBoolean();
+
+    public DefaultStore(Cluster cluster, World world, Duration leaseTtl, Duration requestTimeout) {
+        this.cluster = cluster;
+        scheduler = new Scheduler(world);
+        requests = new Requests(cluster, scheduler, requestTimeout);
+        watches = new Watches(requests, scheduler.callbacks());
+        keys = new ClusterKeys(requests, watches);
+        locks = new Locks(requests, cluster, scheduler, leaseTtl);
+    }
+
+    /** The member or the client below this store. */
+    public Cluster cluster() {
+        return cluster;
+    }
+
+    /** The requests of this store, for other front ends to it. */
+    public Requests requests() {
+        return requests;
+    }
+
+    @Override
+    public FencedLock lock(String name) {
+        return locks.lock(name);
+    }
+
+    @Override
+    public Election election(String name) {
+        return locks.election(name, keys, watches);
+    }
+
+    @Override
+    public <V> StoreMap<V> map(String name, Codec<V> values) {
+        return new KeyMap<>(name, values, keys, watches, scheduler, requests.timeout());
+    }
+
+    @Override
+    public Counter counter(String name) {
+        return new KeyCounter(name, keys, scheduler);
+    }
+
+    @Override
+    public Keys keys() {
+        return keys;
+    }
+
+    @Override
+    public StoreStatus status() {
+        return ((Reply.Status) scheduler.join(requests.ask(new Request.Status()))).status();
+    }
+
+    @Override
+    public void setLimits(StoreLimits limits) {
+        Objects.requireNonNull(limits, "limits");
+        var unused = scheduler.join(requests.once(new Request.SetLimits(limits), requests.timeout()));
+    }
+
+    @Override
+    public StoreActivity activity() {
+        return locks.activity(cluster.localStatus());
+    }
+
+    @Override
+    public Optional<Raft<?, ?, ?>> member() {
+        return cluster.member();
+    }
+
+    @Override
+    public void close() {
+        if (closed.compareAndSet(false, true)) {
+            watches.close();
+            CompletableFuture<Boolean> tidied = CompletableFuture.allOf(requests.close(), locks.close(CLOSE_TIMEOUT))
+                    .handle((done, failure) -> true);
+            scheduler.schedule(() -> tidied.complete(false), CLOSE_TIMEOUT.toNanos());
+            var unused = scheduler.join(tidied);
+            scheduler.close();
+        }
+        cluster.close();
+    }
+}

@@ -1,0 +1,196 @@
+package dev.coracle.store.internal.lock;
+
+import com.google.protobuf.ByteString;
+import dev.coracle.store.Compare;
+import dev.coracle.store.Op;
+import dev.coracle.store.Result;
+import dev.coracle.store.Span;
+import dev.coracle.store.internal.client.Failures;
+import dev.coracle.store.internal.client.Requests;
+import dev.coracle.store.internal.client.Scheduler;
+import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.Request;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** One call that wants a lock. It queues a {@link Claim}, waits for its turn, and begins again if the claim is lost. */
+final class Acquisition {
+    /** For a call that waits for ever. */
+    static final long FOREVER = Long.MAX_VALUE;
+
+    /** How long the cluster has for its first answer at least, however short the timeout is. */
+    private static final long FIRST_ANSWER_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    /** The timer keeps this object in memory, so it waits for distant deadlines in steps. */
+    private static final long MAX_STEP_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** The claim that is first in the queue, with its create revision. */
+    record Won(Claim claim, long token) {}
+
+    /** Empty if the call has given up. Completing it from outside gives up, too. */
+    final CompletableFuture<Optional<Won>> outcome = new CompletableFuture<>();
+
+    private final Span queue;
+    private final ByteString value;
+    private final long timeoutNanos;
+    private final long startNanos;
+    private final LeaseKeeper keeper;
+    private final Requests requests;
+    private final Scheduler scheduler;
+    private final LongSupplier numbers;
+
+    /** Written before {@link #outcome} is read, and read after that is completed, so that one side withdraws it. */
+    private final AtomicReference<@Nullable Claim> current = new AtomicReference<>();
+
+    private volatile boolean answered;
+
+    Acquisition(
+            Span queue,
+            ByteString value,
+            long timeoutNanos,
+            LeaseKeeper keeper,
+            Requests requests,
+            Scheduler scheduler,
+            LongSupplier numbers) {
+        this.queue = queue;
+        this.value = value;
+        this.timeoutNanos = timeoutNanos;
+        this.keeper = keeper;
+        this.requests = requests;
+        this.scheduler = scheduler;
+        this.numbers = numbers;
+        startNanos = scheduler.nanoTime();
+    }
+
+    void begin() {
+        var unused = outcome.whenComplete((won, failure) -> withdrawUnlessWon());
+        if (timeoutNanos != FOREVER) {
+            watchDeadline();
+        }
+        enqueue();
+    }
+
+    private void withdrawUnlessWon() {
+        Claim claim = current.getAndSet(null);
+        if (claim != null) {
+            var unused = claim.withdraw();
+        }
+    }
+
+    private void watchDeadline() {
+        if (requests.hasStopped()) {
+            outcome.completeExceptionally(Failures.stopped());
+        } else if (!maybeGiveUp()) {
+            long passedNanos = scheduler.nanoTime() - startNanos;
+            long nextNanos = passedNanos < timeoutNanos ? timeoutNanos : FIRST_ANSWER_NANOS;
+            scheduler.schedule(this::watchDeadline, Math.min(nextNanos - passedNanos, MAX_STEP_NANOS));
+        }
+    }
+
+    /** Returns whether the call has ended. */
+    private boolean maybeGiveUp() {
+        if (scheduler.nanoTime() - startNanos
+                >= (answered ? timeoutNanos : Math.max(timeoutNanos, FIRST_ANSWER_NANOS))) {
+            outcome.complete(Optional.empty());
+        }
+        return outcome.isDone();
+    }
+
+    private void enqueue() {
+        if (outcome.isDone()) {
+            return;
+        }
+        var unused = keeper.lease().whenComplete((lease, failure) -> {
+            if (failure == null) {
+                enqueue(lease);
+            } else {
+                retryOrFail(failure, this::enqueue);
+            }
+        });
+    }
+
+    private void enqueue(ProcessLease lease) {
+        String suffix = Long.toHexString(lease.id) + "-" + numbers.getAsLong();
+        Claim claim = new Claim(lease, queue.key().concat(ByteString.copyFromUtf8(suffix)), requests);
+        if (outcome.isDone() || !lease.maybeAdd(claim)) {
+            scheduler.schedule(this::enqueue, 0);
+            return;
+        }
+        current.set(claim);
+        // A call that will not wait does not queue behind others.
+        Op.Txn txn = (timeoutNanos == 0 ? Op.when(Compare.absent(queue)) : Op.when())
+                .then(
+                        Op.put(claim.key, value).withLease(lease.id),
+                        Op.get(queue).withContent(Op.Get.Content.COUNT));
+        var placed = claim.place(txn, keeper.ttl()).whenComplete((result, failure) -> onPlaced(claim, result, failure));
+        var lost = claim.lost.thenRun(() -> beginAgain(claim));
+        if (outcome.isDone()) {
+            withdrawUnlessWon();
+        }
+    }
+
+    private void onPlaced(Claim claim, Result.Txn result, @Nullable Throwable failure) {
+        if (failure != null) {
+            // If the lease is gone, the call has begun again already.
+            if (isCurrent(claim)) {
+                retryOrFail(failure, () -> beginAgain(claim));
+            }
+        } else if (result.succeeded() && ((Result.Get) result.results().get(1)).count() == 1) {
+            win(claim, result.revision());
+        } else {
+            answered = true;
+            if (!maybeGiveUp()) {
+                awaitTurn(claim, result.revision());
+            }
+        }
+    }
+
+    private void awaitTurn(Claim claim, long createRevision) {
+        if (!isCurrent(claim)) {
+            return;
+        }
+        var unused = requests.poll(new Request.AwaitTurn(queue, claim.key, createRevision))
+                .whenCompleteAsync(
+                        (turn, failure) -> {
+                            if (failure != null) {
+                                retryOrFail(failure, () -> awaitTurn(claim, createRevision));
+                            } else if (turn == Reply.Turn.FIRST) {
+                                win(claim, createRevision);
+                            } else if (turn == Reply.Turn.GONE) {
+                                beginAgain(claim);
+                            } else {
+                                awaitTurn(claim, createRevision);
+                            }
+                        },
+                        scheduler.callbacks());
+    }
+
+    private boolean isCurrent(Claim claim) {
+        return claim.equals(current.get());
+    }
+
+    private void win(Claim claim, long token) {
+        if (!claim.lease.isValid()) {
+            beginAgain(claim);
+        } else if (current.compareAndSet(claim, null) && !outcome.complete(Optional.of(new Won(claim, token)))) {
+            var unused = claim.withdraw();
+        }
+    }
+
+    private void beginAgain(Claim claim) {
+        if (current.compareAndSet(claim, null)) {
+            var unused = claim.withdraw();
+            enqueue();
+        }
+    }
+
+    private void retryOrFail(Throwable failure, Runnable again) {
+        if (!requests.maybeRetry(failure, again)) {
+            outcome.completeExceptionally(requests.hasStopped() ? Failures.stopped() : failure);
+        }
+    }
+}

@@ -1,0 +1,126 @@
+package dev.coracle.store.internal.lock;
+
+import dev.coracle.store.internal.client.Cluster;
+import dev.coracle.store.internal.client.Failures;
+import dev.coracle.store.internal.client.Requests;
+import dev.coracle.store.internal.client.Scheduler;
+import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.Request;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Gets the lease of a process when it is needed, and renews it while it is used. Renewals use no session, and the timer polls
+ * their outcomes, so they depend on no thread that runs the application's code. Thread-safe.
+ */
+final class LeaseKeeper {
+    private static final int TICKS_PER_TTL = 16;
+
+    private final Requests requests;
+    private final Cluster cluster;
+    private final Scheduler scheduler;
+    private final Duration ttl;
+
+    /** The newest lease, or its grant. */
+    private @Nullable CompletableFuture<ProcessLease> newest;
+
+    private boolean closed;
+
+    LeaseKeeper(Requests requests, Cluster cluster, Scheduler scheduler, Duration ttl) {
+        this.requests = requests;
+        this.cluster = cluster;
+        this.scheduler = scheduler;
+        this.ttl = ttl;
+    }
+
+    Duration ttl() {
+        return ttl;
+    }
+
+    /** A lease that was valid a moment ago, or a new one. */
+    synchronized CompletableFuture<ProcessLease> lease() {
+        if (closed) {
+            return CompletableFuture.failedFuture(Failures.stopped());
+        }
+        if (newest == null
+                || newest.isCompletedExceptionally()
+                || (newest.isDone() && !newest.join().isValid())) {
+            long sentNanos = scheduler.nanoTime();
+            newest = requests.propose(new Request.Grant(0, ttl.toMillis()), ttl.dividedBy(2))
+                    .thenApply(reply -> keep(new ProcessLease((Reply.OfLease) reply, sentNanos, scheduler), sentNanos));
+        }
+        return newest;
+    }
+
+    private ProcessLease keep(ProcessLease lease, long sentNanos) {
+        scheduler.schedule(new Renewals(lease, sentNanos)::tick, 0);
+        return lease;
+    }
+
+    /** Abandons the lease, and revokes it so that its locks are free at once. */
+    CompletableFuture<?> close(Duration timeout) {
+        CompletableFuture<ProcessLease> last;
+        synchronized (this) {
+            closed = true;
+            last = newest;
+        }
+        if (last == null) {
+            return CompletableFuture.completedFuture(true);
+        }
+        return last.thenCompose(lease -> {
+            lease.abandon("the store was closed");
+            return cluster.propose(new Request.Revoke(lease.id), timeout);
+        });
+    }
+
+    private record Renewal(long sentNanos, CompletableFuture<Reply> reply) {}
+
+    /** Renews one lease until it is lost. Confined to the timer. */
+    private final class Renewals {
+        private final ProcessLease lease;
+        private final List<Renewal> unanswered = new ArrayList<>();
+        private long nextNanos;
+
+        Renewals(ProcessLease lease, long grantSentNanos) {
+            this.lease = lease;
+            nextNanos = grantSentNanos + ttl.toNanos() / 4;
+        }
+
+        void tick() {
+            unanswered.removeIf(this::maybeTake);
+            lease.abandonIfUnused(ttl.toNanos());
+            long leftNanos = lease.leftNanos();
+            if (leftNanos <= 0 || requests.hasStopped()) {
+                lease.abandon(leftNanos <= 0 ? "its lease was not renewed in time" : "the store has stopped");
+                return;
+            }
+            long nowNanos = scheduler.nanoTime();
+            if (nowNanos - nextNanos >= 0) {
+                unanswered.add(new Renewal(nowNanos, cluster.propose(new Request.Renew(lease.id), ttl.dividedBy(2))));
+                // Unless this one is confirmed, the next follows soon: this one may have gone to a dead leader.
+                nextNanos = nowNanos + ttl.toNanos() / TICKS_PER_TTL * 3 / 2;
+            }
+            scheduler.schedule(this::tick, Math.min(leftNanos, ttl.toNanos() / TICKS_PER_TTL));
+        }
+
+        private boolean maybeTake(Renewal renewal) {
+            if (!renewal.reply.isDone()) {
+                return false;
+            }
+            if (renewal.reply.isCompletedExceptionally()) {
+                return true;
+            }
+            if (renewal.reply.join() instanceof Reply.OfLease renewed && renewed.clusterId() == lease.clusterId) {
+                lease.confirm(renewal.sentNanos);
+                nextNanos = renewal.sentNanos + ttl.toNanos() / 4;
+            } else {
+                // A restored cluster may lack this process's keys, or have some that it had released.
+                lease.abandon("its lease has ended, or the cluster was restored");
+            }
+            return true;
+        }
+    }
+}

@@ -1,0 +1,157 @@
+package dev.coracle.store.internal.lock;
+
+import com.google.protobuf.ByteString;
+import dev.coracle.store.Election;
+import dev.coracle.store.Event;
+import dev.coracle.store.Hold;
+import dev.coracle.store.KeyValue;
+import dev.coracle.store.Keys;
+import dev.coracle.store.Op;
+import dev.coracle.store.Span;
+import dev.coracle.store.Store;
+import dev.coracle.store.Watch;
+import dev.coracle.store.internal.client.Scheduler;
+import dev.coracle.store.internal.client.Watches;
+import dev.coracle.store.internal.model.Names;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The implementation of {@link Election}. */
+final class QueuedElection implements Election {
+    private static final Logger LOG = LoggerFactory.getLogger(Store.class);
+
+    private final Locks.Contest contest;
+    private final Keys keys;
+    private final Watches watches;
+    private final Scheduler scheduler;
+
+    QueuedElection(Locks.Contest contest, Keys keys, Watches watches, Scheduler scheduler) {
+        this.contest = contest;
+        this.keys = keys;
+        this.watches = watches;
+        this.scheduler = scheduler;
+    }
+
+    @Override
+    public QueuedHold campaign(String value) throws InterruptedException {
+        return contest.enter(Names.utf8("value", value), Acquisition.FOREVER).orElseThrow();
+    }
+
+    @Override
+    public Optional<Hold> tryCampaign(String value, Duration timeout) throws InterruptedException {
+        return contest.enter(Names.utf8("value", value), Locks.nanosOf(timeout)).map(Hold.class::cast);
+    }
+
+    @Override
+    public void runWhileLeader(String value, Task task) throws InterruptedException {
+        Objects.requireNonNull(task, "task");
+        boolean done = false;
+        while (!done) {
+            done = runOnce(campaign(value), task);
+        }
+    }
+
+    /** Returns whether the task has ended while this process led. */
+    private static boolean runOnce(QueuedHold hold, Task task) throws InterruptedException {
+        Interrupter interrupter = new Interrupter();
+        var unused = hold.lost().thenRun(interrupter::interrupt);
+        boolean held;
+        try {
+            task.run(hold);
+        } catch (InterruptedException e) {
+            if (!interrupter.disarm()) {
+                throw e;
+            }
+        } catch (RuntimeException e) {
+            if (hold.isValid() || hold.release()) {
+                throw e;
+            }
+            LOG.warn("a task has failed after the loss of its {}", hold, e);
+        } finally {
+            if (interrupter.disarm()) {
+                Thread.interrupted();
+            }
+            held = hold.release();
+        }
+        return held;
+    }
+
+    /** Interrupts the thread that made it, but only until that has left the task. */
+    private static final class Interrupter {
+        private @Nullable Thread thread = Thread.currentThread();
+        private boolean fired;
+
+        synchronized void interrupt() {
+            if (thread != null) {
+                fired = true;
+                thread.interrupt();
+            }
+        }
+
+        /** Returns whether the thread was interrupted by this. */
+        synchronized boolean disarm() {
+            thread = null;
+            return fired;
+        }
+    }
+
+    @Override
+    public Optional<String> leader() {
+        Op.Get oldest = Op.get(contest.queue)
+                .sortedBy(Op.Get.Sort.CREATE_REVISION, false)
+                .withLimit(1);
+        return scheduler
+                .join(keys.get(oldest))
+                .first()
+                .map(entry -> entry.value().toStringUtf8());
+    }
+
+    @Override
+    public Watch watch(Consumer<Optional<String>> listener) {
+        Candidates candidates = new Candidates(Objects.requireNonNull(listener, "listener"));
+        return watches.mirror(contest.queue, candidates::replace, candidates::change);
+    }
+
+    /** A watch's copy of the queue. */
+    private static final class Candidates {
+        private final Consumer<Optional<String>> listener;
+        private final Map<ByteString, KeyValue> byKey = new TreeMap<>(Span.ORDER);
+        private @Nullable KeyValue leader;
+        private boolean reported;
+
+        Candidates(Consumer<Optional<String>> listener) {
+            this.listener = listener;
+        }
+
+        void replace(List<KeyValue> entries) {
+            byKey.clear();
+            entries.forEach(entry -> byKey.put(entry.key(), entry));
+            report();
+        }
+
+        void change(List<Event> events) {
+            for (Event event : events) {
+                byKey.compute(event.entry().key(), (key, old) -> event.isDeletion() ? null : event.entry());
+            }
+            report();
+        }
+
+        private void report() {
+            Optional<KeyValue> oldest = byKey.values().stream().min(Comparator.comparingLong(KeyValue::createRevision));
+            if (!reported || !Objects.equals(oldest.orElse(null), leader)) {
+                reported = true;
+                leader = oldest.orElse(null);
+                listener.accept(oldest.map(entry -> entry.value().toStringUtf8()));
+            }
+        }
+    }
+}

@@ -1,0 +1,104 @@
+package dev.coracle.store.internal.lock;
+
+import dev.coracle.store.Compare;
+import dev.coracle.store.Hold;
+import dev.coracle.store.HoldLostException;
+import dev.coracle.store.Span;
+import dev.coracle.store.internal.client.Scheduler;
+import dev.coracle.store.internal.model.Names;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+
+/** The implementation of {@link Hold}: a claim that is first in its queue. */
+final class QueuedHold implements Hold {
+    /** The timer keeps a task in memory, so a release checks its deadline in steps. */
+    private static final long STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    private final Claim claim;
+    private final long token;
+    private final Scheduler scheduler;
+    private final Duration releaseTimeout;
+
+    /** How the hold has ended: with the reason of its loss, or empty if it was released. The first end counts. */
+    private final CompletableFuture<Optional<String>> end = new CompletableFuture<>();
+
+    private final CompletableFuture<Hold> lost = new CompletableFuture<>();
+    private final AtomicBoolean closed = new AtomicBoolean();
+
+    QueuedHold(Acquisition.Won won, Scheduler scheduler, Duration releaseTimeout, Consumer<Optional<String>> onEnd) {
+        this.scheduler = scheduler;
+        this.releaseTimeout = releaseTimeout;
+        claim = won.claim();
+        token = won.token();
+        var ended = end.thenAccept(reason -> {
+            onEnd.accept(reason);
+            if (reason.isPresent()) {
+                scheduler.callbacks().execute(() -> lost.complete(this));
+            }
+        });
+        var abandoned = claim.lost.thenAccept(reason -> end.complete(Optional.of(reason)));
+    }
+
+    @Override
+    public long token() {
+        return token;
+    }
+
+    @Override
+    public boolean isValid() {
+        return !end.isDone() && claim.lease.isValid();
+    }
+
+    @Override
+    public CompletableFuture<Hold> lost() {
+        return lost;
+    }
+
+    @Override
+    public Compare guard() {
+        return Compare.createRevision(Span.of(claim.key), token);
+    }
+
+    @Override
+    public void close() {
+        if (closed.compareAndSet(false, true) && !release()) {
+            throw lostException();
+        }
+    }
+
+    /** Ends the hold before its key is deleted. Returns false if it was lost. */
+    boolean release() {
+        end.complete(claim.lease.isValid() ? Optional.empty() : Optional.of("its lease was not renewed in time"));
+        CompletableFuture<Boolean> done = claim.withdraw().copy();
+        boolean held = end.join().isEmpty();
+        if (held) {
+            endAt(scheduler.nanoTime() + releaseTimeout.toNanos(), done);
+            var unused = scheduler.join(done);
+        }
+        return held;
+    }
+
+    private void endAt(long deadlineNanos, CompletableFuture<Boolean> done) {
+        long leftNanos = deadlineNanos - scheduler.nanoTime();
+        if (leftNanos <= 0) {
+            done.complete(false);
+        } else if (!done.isDone()) {
+            scheduler.schedule(() -> endAt(deadlineNanos, done), Math.min(leftNanos, STEP_NANOS));
+        }
+    }
+
+    HoldLostException lostException() {
+        return new HoldLostException("the hold of " + Names.quote(claim.key) + " with token " + token + " is lost: "
+                + end.getNow(Optional.empty()).orElse("its lease was not renewed in time")
+                + ". Another process may have had it meanwhile");
+    }
+
+    @Override
+    public String toString() {
+        return "hold of " + Names.quote(claim.key) + " with token " + token;
+    }
+}

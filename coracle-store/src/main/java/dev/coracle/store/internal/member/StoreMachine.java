@@ -1,0 +1,122 @@
+package dev.coracle.store.internal.member;
+
+import dev.coracle.CommandRefusedException;
+import dev.coracle.EntryInfo;
+import dev.coracle.QueryableStateMachine;
+import dev.coracle.RaftBuilder;
+import dev.coracle.node.Clock;
+import dev.coracle.store.internal.client.Cluster;
+import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.model.State;
+import dev.coracle.store.internal.model.Transition;
+import dev.coracle.store.internal.wire.SnapshotFormat;
+import dev.coracle.store.internal.wire.Wire;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** The store's state machine: it holds the newest {@link State}, and tells the member's timers and waiters of changes. */
+public final class StoreMachine implements QueryableStateMachine<Request, Reply> {
+    private final LeaseTimer leases;
+    private final Waiters waiters;
+
+    /** Written by the applier thread, after the waiters have it: a machine that is ready has waiters of its cluster. */
+    private volatile State state = State.empty();
+
+    /** This member's cluster, and what answers for it. Both are set once, when the member has started. */
+    private volatile long clusterId;
+
+    private volatile @Nullable Questions questions;
+
+    public StoreMachine(Clock clock) {
+        leases = new LeaseTimer(clock);
+        waiters = new Waiters(state);
+    }
+
+    /** Sets what a member of a store must have, whatever the application has set. */
+    public void configure(RaftBuilder<Request, Reply, ?> builder) {
+        builder.commandCheck(this::check).maxEntryBytes(Wire.MAX_ENTRY_BYTES).callbackExecutor(Runnable::run);
+    }
+
+    /** Lets the machine serve, as soon as its state is bound to this cluster. */
+    void open(long cluster, Questions answers) {
+        questions = answers;
+        clusterId = cluster;
+    }
+
+    /** The newest state that this member has applied. */
+    public State state() {
+        return state;
+    }
+
+    LeaseTimer leases() {
+        return leases;
+    }
+
+    Waiters waiters() {
+        return waiters;
+    }
+
+    /** Whether revisions can be handed out. In a restored cluster they would repeat before its {@link Request.Begin}. */
+    public boolean isReady() {
+        long cluster = clusterId;
+        return cluster != 0 && state.clusterId() == cluster;
+    }
+
+    private void check(Request request) {
+        if (request instanceof Request.Begin begin ? clusterId == 0 || begin.clusterId() != clusterId : !isReady()) {
+            throw new CommandRefusedException(Cluster.STARTING);
+        }
+    }
+
+    @Override
+    public Reply apply(Request request) {
+        throw new UnsupportedOperationException("the store needs the entry of each command");
+    }
+
+    @Override
+    public Reply apply(Request request, EntryInfo entry) {
+        State before = state;
+        Transition transition = new Transition(before, request, entry);
+        State after = transition.state();
+        leases.note(after, transition.timedLeases());
+        if (after.clusterId() == before.clusterId()) {
+            waiters.advance(after, transition.events());
+        } else {
+            waiters.replace(after);
+        }
+        state = after;
+        return transition.reply();
+    }
+
+    @Override
+    public Reply query(Request request) {
+        throw new UnsupportedOperationException("the store answers through queryAsync");
+    }
+
+    @Override
+    public CompletableFuture<Reply> queryAsync(Request request, Duration timeLeft) {
+        Questions answers = questions;
+        if (answers == null || !isReady()) {
+            return CompletableFuture.failedFuture(new CommandRefusedException(Cluster.STARTING));
+        }
+        return answers.answer(state, request, timeLeft);
+    }
+
+    @Override
+    public PinnedState snapshot() {
+        State pinned = state;
+        return out -> SnapshotFormat.write(pinned, out);
+    }
+
+    @Override
+    public void restore(InputStream in) throws IOException {
+        State restored = SnapshotFormat.read(in);
+        leases.restart(restored);
+        waiters.replace(restored);
+        state = restored;
+    }
+}

@@ -1,0 +1,127 @@
+package dev.coracle.store.internal.member;
+
+import dev.coracle.ClientSession;
+import dev.coracle.Consistency;
+import dev.coracle.Raft;
+import dev.coracle.World;
+import dev.coracle.store.StoreStatus;
+import dev.coracle.store.internal.client.Cluster;
+import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.Request;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/** A running member of a store. While it leads, it binds the state to its cluster and ages the leases. */
+public final class StoreMember implements Cluster {
+    private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+    /** The leader's own commands do no harm twice, so they are soon tried again. */
+    private static final Duration DUTY_TIMEOUT = Duration.ofSeconds(1);
+
+    private final Raft<Request, Reply, ?> raft;
+    private final StoreMachine machine;
+    private final World world;
+    private final World.Worker ticker;
+    private final Questions questions;
+
+    // Confined to the ticker.
+    private boolean leads;
+    private long leadsSinceNanos;
+    private CompletableFuture<?> duty = CompletableFuture.completedFuture(true);
+
+    /** @param raft a member that was started with this machine and {@link StoreMachine#configure} */
+    public StoreMember(Raft<Request, Reply, ?> raft, StoreMachine machine, World world) {
+        this.raft = raft;
+        this.machine = machine;
+        this.world = world;
+        ticker = world.threads().worker("coracle-store-leases");
+        questions = new Questions(
+                machine.waiters(), machine.leases(), world.threads().worker("coracle-store-reads"), world.clock());
+        machine.open(raft.clusterId(), questions);
+        ticker.execute(this::tick);
+        var unused = raft.stopped().thenRun(this::stopWorkers);
+    }
+
+    public StoreMachine machine() {
+        return machine;
+    }
+
+    private void tick() {
+        ticker.schedule(this::tick, TICK_NANOS);
+        long nowNanos = world.clock().nanoTime();
+        machine.waiters().expire(nowNanos);
+        if (!leads) {
+            leadsSinceNanos = nowNanos;
+        }
+        leads = raft.isLeader();
+        if (!leads || !duty.isDone()) {
+            return;
+        }
+        if (!machine.isReady()) {
+            duty = raft.propose(new Request.Begin(raft.clusterId()), DUTY_TIMEOUT);
+            return;
+        }
+        List<Request.Aging> due = machine.leases().due(nowNanos - leadsSinceNanos);
+        if (!due.isEmpty()) {
+            duty = raft.propose(new Request.Age(due), DUTY_TIMEOUT);
+        }
+    }
+
+    @Override
+    public CompletableFuture<Reply> propose(Request.Command command, Duration timeout) {
+        return raft.propose(command, timeout);
+    }
+
+    @Override
+    public CompletableFuture<ClientSession<Request, Reply>> openSession() {
+        return raft.openSession();
+    }
+
+    @Override
+    public CompletableFuture<Reply> ask(Request.Question question, Duration timeout) {
+        return raft.read(Consistency.LINEARIZABLE, unused -> machine.queryAsync(question, timeout), timeout)
+                .thenCompose(this::offTheWorker);
+    }
+
+    @Override
+    public CompletableFuture<Reply> poll(Request.Question question, Duration timeout) {
+        return offTheWorker(machine.queryAsync(question, timeout));
+    }
+
+    /** The application's callbacks must not run on the thread that answers everybody's questions. */
+    private CompletableFuture<Reply> offTheWorker(CompletableFuture<Reply> answer) {
+        return answer.isDone()
+                ? answer
+                : answer.whenCompleteAsync(
+                        (reply, failure) -> {}, world.threads().dependents());
+    }
+
+    @Override
+    public boolean hasStopped() {
+        return raft.stopped().isDone();
+    }
+
+    @Override
+    public Optional<Raft<?, ?, ?>> member() {
+        return Optional.of(raft);
+    }
+
+    @Override
+    public StoreStatus localStatus() {
+        return machine.state().status();
+    }
+
+    private void stopWorkers() {
+        ticker.close();
+        questions.close();
+    }
+
+    @Override
+    public void close() {
+        raft.close();
+        stopWorkers();
+    }
+}

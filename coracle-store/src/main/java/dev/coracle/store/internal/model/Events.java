@@ -1,0 +1,50 @@
+package dev.coracle.store.internal.model;
+
+import dev.coracle.store.Event;
+import dev.coracle.store.KeyValue;
+import dev.coracle.store.Span;
+import dev.coracle.store.StoreException;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Reads the history for a watch, a page at a time. */
+public final class Events {
+    /** How many events one page looks at. */
+    private static final int MAX_VISITS = 50_000;
+
+    private Events() {}
+
+    /**
+     * The next events of a span. The cursor never moves backwards, also on a member that has not reached it.
+     *
+     * @param withPrevious whether the events have their previous entries
+     * @throws StoreException if the cursor is behind the history, or of another cluster
+     */
+    public static Reply.Changes read(State state, Span span, Request.Cursor from, boolean withPrevious) {
+        History history = state.history();
+        if (from.revision() < history.oldest() || (from.clusterId() != 0 && from.clusterId() != state.clusterId())) {
+            throw state.compacted(from.revision());
+        }
+        List<Event> page = new ArrayList<>();
+        long bytes = 0;
+        int visits = 0;
+        long revision = from.revision();
+        long skip = Math.max(0, from.skip());
+        for (; revision <= history.newest(); revision++, skip = 0) {
+            List<Event> events = history.eventsAt(revision);
+            for (; skip < events.size(); skip++) {
+                if (bytes > Reader.PAGE_BYTES || ++visits > MAX_VISITS) {
+                    return new Reply.Changes(page, new Request.Cursor(state.clusterId(), revision, skip));
+                }
+                Event event = events.get((int) skip);
+                if (span.contains(event.entry().key())) {
+                    Event shown = withPrevious ? history.visible(event) : event.withoutPrevious();
+                    KeyValue previous = shown.previous();
+                    page.add(shown);
+                    bytes += Reader.replyBytes(shown.entry()) + (previous == null ? 0 : Reader.replyBytes(previous));
+                }
+            }
+        }
+        return new Reply.Changes(page, new Request.Cursor(state.clusterId(), revision, skip));
+    }
+}

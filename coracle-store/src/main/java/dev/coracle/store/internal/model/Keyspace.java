@@ -1,0 +1,58 @@
+package dev.coracle.store.internal.model;
+
+import com.google.protobuf.ByteString;
+import dev.coracle.store.Event;
+import dev.coracle.store.KeyValue;
+import dev.coracle.store.Span;
+import java.util.Collection;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.pcollections.TreePMap;
+
+/** The keys of one revision. Immutable; revisions share all that they have in common. */
+public final class Keyspace {
+    public static final Keyspace EMPTY = new Keyspace(TreePMap.empty(Span.ORDER));
+
+    private final TreePMap<ByteString, KeyValue> tree;
+
+    private Keyspace(TreePMap<ByteString, KeyValue> tree) {
+        this.tree = tree;
+    }
+
+    public int size() {
+        return tree.size();
+    }
+
+    public @Nullable KeyValue get(ByteString key) {
+        return tree.get(key);
+    }
+
+    /** The entries of a span by ascending key. Finding and counting them takes logarithmic time. */
+    public Collection<KeyValue> ascending(Span span) {
+        return span.isSingle() ? single(span.key()) : range(span).values();
+    }
+
+    Collection<KeyValue> descending(Span span) {
+        return span.isSingle()
+                ? single(span.key())
+                : range(span).descendingMap().values();
+    }
+
+    private List<KeyValue> single(ByteString key) {
+        KeyValue found = tree.get(key);
+        return found == null ? List.of() : List.of(found);
+    }
+
+    private TreePMap<ByteString, KeyValue> range(Span span) {
+        if (span.isEmpty()) {
+            return EMPTY.tree;
+        }
+        return span.isUnbounded() ? tree.tailMap(span.key()) : tree.subMap(span.key(), span.end());
+    }
+
+    /** The keys after an event. */
+    public Keyspace after(Event event) {
+        KeyValue entry = event.entry();
+        return new Keyspace(event.isDeletion() ? tree.minus(entry.key()) : tree.plus(entry.key(), entry));
+    }
+}

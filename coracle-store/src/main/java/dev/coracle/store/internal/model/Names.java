@@ -1,0 +1,46 @@
+package dev.coracle.store.internal.model;
+
+import com.google.protobuf.ByteString;
+import java.util.HexFormat;
+import java.util.Objects;
+
+/** Turns the application's texts into keys. */
+public final class Names {
+    private static final int MAX_NAME_CHARS = 1024;
+    private static final int MAX_QUOTED_BYTES = 100;
+
+    private Names() {}
+
+    /** A text as UTF-8. Unpaired surrogates are refused, since different texts would become the same bytes. */
+    public static ByteString utf8(String field, String text) {
+        if (Objects.requireNonNull(text, field)
+                .codePoints()
+                .anyMatch(c -> Character.getType(c) == Character.SURROGATE)) {
+            throw new IllegalArgumentException(field + ": it has an unpaired surrogate, which UTF-8 cannot hold");
+        }
+        return ByteString.copyFromUtf8(text);
+    }
+
+    /** The name of a structure, escaped so that its keys lie below those of no other structure. */
+    public static String escape(String name) {
+        if (Objects.requireNonNull(name, "name").isEmpty() || name.length() > MAX_NAME_CHARS) {
+            throw new IllegalArgumentException(
+                    "name: " + name.length() + " characters, must be from 1 to " + MAX_NAME_CHARS);
+        }
+        return name.replace("%", "%25").replace("/", "%2F").replace(":", "%3A");
+    }
+
+    /** The beginning of a key or a value for a message, in printable ASCII. */
+    public static String quote(ByteString bytes) {
+        StringBuilder text = new StringBuilder("\"");
+        for (int i = 0; i < Math.min(bytes.size(), MAX_QUOTED_BYTES); i++) {
+            byte next = bytes.byteAt(i);
+            if (next >= ' ' && next <= '~' && next != '"' && next != '\\') {
+                text.append((char) next);
+            } else {
+                text.append("\\x").append(HexFormat.of().toHexDigits(next));
+            }
+        }
+        return text.append(bytes.size() > MAX_QUOTED_BYTES ? "\"..." : "\"").toString();
+    }
+}

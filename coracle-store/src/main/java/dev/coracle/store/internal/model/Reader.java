@@ -1,0 +1,168 @@
+package dev.coracle.store.internal.model;
+
+import com.google.protobuf.ByteString;
+import dev.coracle.store.Compare;
+import dev.coracle.store.KeyValue;
+import dev.coracle.store.Op;
+import dev.coracle.store.Result;
+import dev.coracle.store.Span;
+import dev.coracle.store.StoreException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+
+/** Evaluates the reads and conditions of one request, within a budget that bounds its time and its reply. */
+public final class Reader {
+    /** The most bytes of entries in a reply that must fit a frame. */
+    static final long MAX_RESULT_BYTES = 8 << 20;
+
+    /** A page of a read, or of events, ends with the entry that takes it beyond this size. */
+    static final long PAGE_BYTES = 1 << 20;
+
+    /** How many keys one request may look at. */
+    private static final long MAX_VISITS = 2_000_000;
+
+    /** The most that an entry takes in a reply beside its key and value. */
+    private static final int ENTRY_OVERHEAD_BYTES = 64;
+
+    private final long maxResultBytes;
+    private final long pageBytes;
+    private long resultBytes;
+    private long visits;
+
+    private Reader(long maxResultBytes, long pageBytes) {
+        this.maxResultBytes = maxResultBytes;
+        this.pageBytes = pageBytes;
+    }
+
+    /** For a reply that may travel to another process in one piece. */
+    public static Reader bounded() {
+        return new Reader(MAX_RESULT_BYTES, Long.MAX_VALUE);
+    }
+
+    /** For a reply that stays in this process. */
+    public static Reader local() {
+        return new Reader(Long.MAX_VALUE, Long.MAX_VALUE);
+    }
+
+    /** For a read in key order that is cut off after a page. */
+    public static Reader paged() {
+        return new Reader(MAX_RESULT_BYTES, PAGE_BYTES);
+    }
+
+    /** Runs a valid transaction that cannot write. */
+    public Result.Txn read(State state, Op.Txn txn) {
+        return new Draft(state, 0, this).run(txn);
+    }
+
+    boolean holds(Keyspace keys, Compare condition) {
+        Collection<KeyValue> found = keys.ascending(condition.span());
+        if (found.isEmpty()) {
+            return condition.target() != Compare.Target.VALUE && holds(condition, Long.compare(0, condition.number()));
+        }
+        for (KeyValue entry : found) {
+            visit();
+            int order = switch (condition.target()) {
+                case VERSION -> Long.compare(entry.version(), condition.number());
+                case CREATE_REVISION -> Long.compare(entry.createRevision(), condition.number());
+                case MOD_REVISION -> Long.compare(entry.modRevision(), condition.number());
+                case VALUE -> Span.ORDER.compare(entry.value(), condition.value());
+                case LEASE -> Long.compare(entry.lease(), condition.number());
+            };
+            if (!holds(condition, order)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private static boolean holds(Compare condition, int order) {
+        return switch (condition.relation()) {
+            case EQUAL -> order == 0;
+            case GREATER -> order > 0;
+            case LESS -> order < 0;
+            case NOT_EQUAL -> order != 0;
+        };
+    }
+
+    Result.Get get(Keyspace keys, Op.Get get, long revision) {
+        boolean inKeyOrder = get.sort() == Op.Get.Sort.KEY;
+        Collection<KeyValue> span =
+                inKeyOrder && get.descending() ? keys.descending(get.span()) : keys.ascending(get.span());
+        List<KeyValue> entries = new ArrayList<>();
+        if (get.content() != Op.Get.Content.COUNT) {
+            for (KeyValue entry : inKeyOrder ? span : sorted(span, get)) {
+                visit();
+                if (!get.created().contains(entry.createRevision())
+                        || !get.modified().contains(entry.modRevision())) {
+                    continue;
+                }
+                if ((get.limit() > 0 && entries.size() == get.limit()) || resultBytes > pageBytes) {
+                    return new Result.Get(revision, entries, span.size(), true);
+                }
+                entries.add(returned(get.content() == Op.Get.Content.KEYS ? withoutValue(entry) : entry));
+            }
+        }
+        return new Result.Get(revision, entries, span.size(), false);
+    }
+
+    private List<KeyValue> sorted(Collection<KeyValue> span, Op.Get get) {
+        span.forEach(entry -> visit());
+        Comparator<KeyValue> order = switch (get.sort()) {
+            case KEY -> Comparator.comparing(KeyValue::key, Span.ORDER);
+            case VERSION -> Comparator.comparingLong(KeyValue::version);
+            case CREATE_REVISION -> Comparator.comparingLong(KeyValue::createRevision);
+            case MOD_REVISION -> Comparator.comparingLong(KeyValue::modRevision);
+            case VALUE -> Comparator.comparing(KeyValue::value, Span.ORDER);
+        };
+        // The sort is stable, so ties stay in key order.
+        List<KeyValue> sorted = new ArrayList<>(span);
+        sorted.sort(get.descending() ? order.reversed() : order);
+        return sorted;
+    }
+
+    private static KeyValue withoutValue(KeyValue entry) {
+        return new KeyValue(
+                entry.key(),
+                ByteString.EMPTY,
+                entry.createRevision(),
+                entry.modRevision(),
+                entry.version(),
+                entry.lease());
+    }
+
+    /** Counts an entry as a part of the reply. */
+    KeyValue returned(KeyValue entry) {
+        charge(replyBytes(entry));
+        return entry;
+    }
+
+    /** The keys of a lease, as a part of the reply. */
+    public List<ByteString> keysOf(LeaseState lease) {
+        lease.keys().forEach(key -> charge(ENTRY_OVERHEAD_BYTES + key.size()));
+        return List.copyOf(lease.keys());
+    }
+
+    static long replyBytes(KeyValue entry) {
+        return (long) ENTRY_OVERHEAD_BYTES + entry.key().size() + entry.value().size();
+    }
+
+    private void charge(long bytes) {
+        resultBytes += bytes;
+        if (resultBytes > maxResultBytes) {
+            throw new StoreException(
+                    StoreException.Kind.RESULT_TOO_LARGE,
+                    "result: it must not have more than " + maxResultBytes
+                            + " bytes; set a limit, or read smaller spans");
+        }
+    }
+
+    private void visit() {
+        if (++visits > MAX_VISITS) {
+            throw new StoreException(
+                    StoreException.Kind.RESULT_TOO_LARGE,
+                    "request: it must not look at more than " + MAX_VISITS + " keys; use smaller spans");
+        }
+    }
+}

@@ -1,0 +1,152 @@
+package dev.coracle.store.internal.model;
+
+import dev.coracle.EntryInfo;
+import dev.coracle.store.Event;
+import dev.coracle.store.Lease;
+import dev.coracle.store.Result;
+import dev.coracle.store.StoreException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.pcollections.TreePMap;
+
+/** The effect of one command: its reply, the next state, and what the member must be told. A function of the log alone. */
+public final class Transition {
+    private final EntryInfo entry;
+    private final List<Event> events = new ArrayList<>(1);
+    private final List<Long> timedLeases = new ArrayList<>(0);
+    private State state;
+    private Reply reply;
+
+    /** Applies a request to the newest state. Bad input gives a refusal as the reply, and throws nothing. */
+    public Transition(State before, Request request, EntryInfo entry) {
+        this.entry = entry;
+        state = before;
+        try {
+            Validation.check(request);
+            reply = apply(request);
+        } catch (StoreException refusal) {
+            reply = Reply.Refused.of(refusal);
+        }
+    }
+
+    public State state() {
+        return state;
+    }
+
+    public Reply reply() {
+        return reply;
+    }
+
+    /** The events of the new revisions, also of those that are compacted already. */
+    public List<Event> events() {
+        return events;
+    }
+
+    /** The ids of the leases that were stamped or have ended. */
+    public List<Long> timedLeases() {
+        return timedLeases;
+    }
+
+    private Reply apply(Request request) {
+        Draft draft = newDraft();
+        if (request instanceof Request.Write write) {
+            Result.Txn result = draft.run(write.txn());
+            commit(draft);
+            return new Reply.Ran(state.clusterId(), result);
+        } else if (request instanceof Request.Grant grant) {
+            return commit(draft, draft.grant(grant.id(), grant.ttlMillis(), false));
+        } else if (request instanceof Request.Renew renew) {
+            LeaseState lease = state.lease(renew.id());
+            return commit(draft, draft.stamp(lease, lease.ttlMillis()));
+        } else if (request instanceof Request.Revoke revoke) {
+            draft.revoke(state.lease(revoke.id()));
+            commit(draft);
+        } else if (request instanceof Request.Age age) {
+            age.leases().forEach(this::age);
+        } else if (request instanceof Request.Compact compact) {
+            compact(compact.revision());
+        } else if (request instanceof Request.Begin begin) {
+            begin(begin.clusterId());
+        } else if (request instanceof Request.SetLimits change) {
+            History history = state.history().limitedTo(change.limits().historyBytes());
+            state = new State(
+                    state.clusterId(),
+                    history,
+                    state.leases(),
+                    state.liveBytes(),
+                    change.limits(),
+                    state.advertisements());
+        } else if (request instanceof Request.Advertise advertise) {
+            advertise(advertise);
+        } else {
+            throw new StoreException(StoreException.Kind.INVALID, "request: a question must not be proposed");
+        }
+        return new Reply.Done(state.revision());
+    }
+
+    private Draft newDraft() {
+        return new Draft(state, entry.index(), Reader.bounded());
+    }
+
+    private void commit(Draft draft) {
+        state = draft.commit();
+        events.addAll(draft.events());
+        timedLeases.addAll(draft.timedLeases());
+    }
+
+    private Reply commit(Draft draft, LeaseState lease) {
+        commit(draft);
+        Duration ttl = Duration.ofMillis(lease.ttlMillis());
+        return new Reply.OfLease(state.clusterId(), state.revision(), new Lease(lease.id(), ttl, ttl, List.of()));
+    }
+
+    private void age(Request.Aging aging) {
+        LeaseState lease = state.leases().get(aging.id());
+        // A deposed leader's command may arrive late, after a renewal that it has not seen.
+        if (lease == null || lease.stamp() != aging.stamp() || aging.passedMillis() <= 0) {
+            return;
+        }
+        Draft draft = newDraft();
+        if (aging.passedMillis() >= lease.leftMillis()) {
+            draft.revoke(lease);
+        } else {
+            draft.stamp(lease, lease.leftMillis() - aging.passedMillis());
+        }
+        commit(draft);
+    }
+
+    private void compact(long revision) {
+        if (revision <= state.history().compacted()) {
+            throw state.compacted(revision);
+        }
+        state.requireRevision(revision);
+        state = state.withHistory(state.history().compact(revision));
+    }
+
+    private void begin(long clusterId) {
+        History history = state.history();
+        if (state.clusterId() != 0 && state.clusterId() != clusterId) {
+            // The lost cluster may have used any later revision, but not a million a second.
+            long micros = entry.time().map(time -> time.toEpochMilli() * 1000).orElse(0L);
+            history = History.of(Math.max(micros, state.revision() + 1), true, state.keys(), List.of());
+        }
+        state = new State(
+                clusterId, history, state.leases(), state.liveBytes(), state.limits(), state.advertisements());
+    }
+
+    private void advertise(Request.Advertise advertise) {
+        SortedMap<Long, String> texts = new TreeMap<>(state.advertisements());
+        texts.keySet().retainAll(advertise.members());
+        texts.put(advertise.member(), advertise.text());
+        state = new State(
+                state.clusterId(),
+                state.history(),
+                state.leases(),
+                state.liveBytes(),
+                state.limits(),
+                TreePMap.fromSortedMap(texts));
+    }
+}

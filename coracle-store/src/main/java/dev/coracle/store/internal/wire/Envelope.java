@@ -1,0 +1,126 @@
+package dev.coracle.store.internal.wire;
+
+import com.google.protobuf.ByteString;
+import dev.coracle.codec.Codec;
+import dev.coracle.codec.CodecException;
+import dev.coracle.codec.Presence;
+import dev.coracle.codec.ProtobufReader;
+import dev.coracle.codec.ProtobufWriter;
+import dev.coracle.store.Event;
+import dev.coracle.store.Op;
+import dev.coracle.store.Result;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The protobuf message that carries every request and reply. Its kind says which other fields it has, and what its numbers
+ * mean.
+ */
+final class Envelope {
+    long kind;
+    final List<Long> numbers = new ArrayList<>();
+    final List<ByteString> bytes = new ArrayList<>(0);
+    final List<Event> events = new ArrayList<>(0);
+    Op.@Nullable Txn txn;
+
+    @Nullable
+    Result result;
+
+    private Envelope() {}
+
+    Envelope(int kind, long... numbers) {
+        this.kind = kind;
+        for (long number : numbers) {
+            this.numbers.add(number);
+        }
+    }
+
+    Envelope with(ByteString... values) {
+        Collections.addAll(bytes, values);
+        return this;
+    }
+
+    Envelope with(Op.Txn value) {
+        txn = value;
+        return this;
+    }
+
+    long number(int position) {
+        return present(position < numbers.size() ? numbers.get(position) : null, "numbers");
+    }
+
+    ByteString bytes(int position) {
+        return present(position < bytes.size() ? bytes.get(position) : null, "bytes");
+    }
+
+    /** The constant that a number stands for. */
+    <E> E constant(int position, E[] constants) {
+        long number = number(position);
+        return present(number >= 0 && number < constants.length ? constants[(int) number] : null, "constant");
+    }
+
+    <T> T present(@Nullable T value, String field) {
+        if (value == null) {
+            throw new IllegalArgumentException("the store's message of kind " + kind + " lacks its " + field);
+        }
+        return value;
+    }
+
+    IllegalArgumentException unknownKind() {
+        return new IllegalArgumentException("kind: " + kind
+                + " is no message of this version of the store; is the other side a store, and not newer?");
+    }
+
+    byte[] encode() {
+        return CODEC.encode(this);
+    }
+
+    static Envelope decode(byte[] bytes) {
+        try {
+            return CODEC.decode(bytes);
+        } catch (CodecException e) {
+            throw new IllegalArgumentException("this is no message of a store: " + e.getMessage(), e);
+        }
+    }
+
+    /** Empty byte strings are written too, since their position counts. */
+    private static final Codec<Envelope> CODEC = new Codec<>(Presence.EXPLICIT) {
+        @Override
+        protected void write(Envelope message, ProtobufWriter out) throws IOException {
+            out.uint64(1, message.kind);
+            out.uint64s(2, message.numbers);
+            for (ByteString value : message.bytes) {
+                out.byteString(3, value);
+            }
+            if (message.txn != null) {
+                out.message(4, OpFormat.TXN, message.txn);
+            }
+            if (message.result != null) {
+                out.message(5, ResultFormat.TXN, message.result);
+            }
+            for (Event event : message.events) {
+                out.message(6, ResultFormat.EVENT, event);
+            }
+        }
+
+        @Override
+        protected Envelope read(ProtobufReader in) throws CodecException {
+            Envelope message = new Envelope();
+            for (int number = in.next(); number != 0; number = in.next()) {
+                switch (number) {
+                    case 1 -> message.kind = in.uint64("kind");
+                    case 2 -> in.uint64s(message.numbers, "numbers");
+                    case 3 -> message.bytes.add(in.byteString("bytes"));
+                    case 4 -> message.txn = in.message(OpFormat.TXN, "txn");
+                    case 5 -> message.result = in.message(ResultFormat.TXN, "result");
+                    case 6 -> message.events.add(in.message(ResultFormat.EVENT, "events"));
+                    default -> in.skip();
+                }
+            }
+            return message;
+        }
+    };
+}

@@ -1,0 +1,107 @@
+package dev.coracle.store.internal.wire;
+
+import com.google.protobuf.ByteString;
+import dev.coracle.Codec;
+import dev.coracle.store.Lease;
+import dev.coracle.store.Result;
+import dev.coracle.store.StoreException;
+import dev.coracle.store.StoreLimits;
+import dev.coracle.store.StoreStatus;
+import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.Request;
+import java.time.Duration;
+
+/** Replies as {@link Envelope}s. Client sessions keep these bytes, so a kind never changes its meaning. */
+final class ReplyCodec implements Codec<Reply> {
+    private static final int REFUSED = 1;
+    private static final int DONE = 2;
+    private static final int RAN = 3;
+    private static final int LEASE = 4;
+    private static final int STATUS = 5;
+    private static final int TURN = 6;
+    private static final int CHANGES = 7;
+
+    @Override
+    public byte[] encode(Reply reply) {
+        return wrap(reply).encode();
+    }
+
+    private static Envelope wrap(Reply reply) {
+        if (reply instanceof Reply.Ran ran) {
+            Envelope message = new Envelope(RAN, ran.clusterId());
+            message.result = ran.result();
+            return message;
+        } else if (reply instanceof Reply.Refused refused) {
+            return new Envelope(REFUSED, Wire.numberOf(refused.kind())).with(ByteString.copyFromUtf8(refused.text()));
+        } else if (reply instanceof Reply.Done done) {
+            return new Envelope(DONE, done.revision());
+        } else if (reply instanceof Reply.OfLease of) {
+            Lease lease = of.lease();
+            Envelope message = new Envelope(
+                    LEASE,
+                    of.clusterId(),
+                    of.revision(),
+                    lease.id(),
+                    lease.ttl().toMillis(),
+                    lease.remaining().toMillis());
+            message.bytes.addAll(lease.keys());
+            return message;
+        } else if (reply instanceof Reply.Status of) {
+            StoreStatus status = of.status();
+            return new Envelope(
+                    STATUS,
+                    status.revision(),
+                    status.compactedRevision(),
+                    status.keys(),
+                    status.leases(),
+                    status.liveBytes(),
+                    status.historyBytes(),
+                    status.limits().liveBytes(),
+                    status.limits().historyBytes());
+        } else if (reply instanceof Reply.Changes changes) {
+            Request.Cursor next = changes.next();
+            Envelope message = new Envelope(CHANGES, next.clusterId(), next.revision(), next.skip());
+            message.events.addAll(changes.events());
+            return message;
+        }
+        return new Envelope(TURN, Wire.numberOf((Reply.Turn) reply));
+    }
+
+    @Override
+    public Reply decode(byte[] bytes) {
+        Envelope in = Envelope.decode(bytes);
+        return switch (in.kind == (int) in.kind ? (int) in.kind : 0) {
+            case REFUSED ->
+                new Reply.Refused(readKind(in.number(0)), in.bytes(0).toStringUtf8());
+            case DONE -> new Reply.Done(in.number(0));
+            case RAN -> new Reply.Ran(in.number(0), (Result.Txn) in.present(in.result, "result"));
+            case LEASE ->
+                new Reply.OfLease(
+                        in.number(0),
+                        in.number(1),
+                        new Lease(
+                                in.number(2),
+                                Duration.ofMillis(in.number(3)),
+                                Duration.ofMillis(in.number(4)),
+                                in.bytes));
+            case STATUS ->
+                new Reply.Status(new StoreStatus(
+                        in.number(0),
+                        in.number(1),
+                        in.number(2),
+                        in.number(3),
+                        in.number(4),
+                        in.number(5),
+                        new StoreLimits(in.number(6), in.number(7))));
+            case TURN -> in.constant(0, Reply.Turn.values());
+            case CHANGES -> new Reply.Changes(in.events, new Request.Cursor(in.number(0), in.number(1), in.number(2)));
+            default -> throw in.unknownKind();
+        };
+    }
+
+    /** A newer member's reason is still a refusal. */
+    private static StoreException.Kind readKind(long number) {
+        StoreException.Kind[] kinds = StoreException.Kind.values();
+        return number >= 0 && number < kinds.length ? kinds[(int) number] : StoreException.Kind.INVALID;
+    }
+}

@@ -1,0 +1,125 @@
+package dev.coracle.store.internal.wire;
+
+import com.google.protobuf.ByteString;
+import dev.coracle.Codec;
+import dev.coracle.store.Op;
+import dev.coracle.store.Span;
+import dev.coracle.store.StoreLimits;
+import dev.coracle.store.internal.model.Request;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+
+/** Requests as {@link Envelope}s. Logs keep these bytes, so a kind never changes its meaning. */
+final class RequestCodec implements Codec<Request> {
+    private static final int WRITE = 1;
+    private static final int GRANT = 2;
+    private static final int RENEW = 3;
+    private static final int REVOKE = 4;
+    private static final int AGE = 5;
+    private static final int COMPACT = 6;
+    private static final int BEGIN = 7;
+    private static final int SET_LIMITS = 8;
+    private static final int ADVERTISE = 9;
+    private static final int READ = 32;
+    private static final int PAGE = 33;
+    private static final int INSPECT = 34;
+    private static final int STATUS = 35;
+    private static final int AWAIT_TURN = 36;
+    private static final int AWAIT_CHANGES = 37;
+
+    @Override
+    public byte[] encode(Request request) {
+        return (request instanceof Request.Command command ? wrap(command) : wrap((Request.Question) request)).encode();
+    }
+
+    private static Envelope wrap(Request.Command command) {
+        if (command instanceof Request.Write write) {
+            return new Envelope(WRITE).with(write.txn());
+        } else if (command instanceof Request.Grant grant) {
+            return new Envelope(GRANT, grant.id(), grant.ttlMillis());
+        } else if (command instanceof Request.Renew renew) {
+            return new Envelope(RENEW, renew.id());
+        } else if (command instanceof Request.Revoke revoke) {
+            return new Envelope(REVOKE, revoke.id());
+        } else if (command instanceof Request.Age age) {
+            Envelope message = new Envelope(AGE);
+            age.leases()
+                    .forEach(each -> Collections.addAll(message.numbers, each.id(), each.stamp(), each.passedMillis()));
+            return message;
+        } else if (command instanceof Request.Compact compact) {
+            return new Envelope(COMPACT, compact.revision());
+        } else if (command instanceof Request.Begin begin) {
+            return new Envelope(BEGIN, begin.clusterId());
+        } else if (command instanceof Request.SetLimits change) {
+            return new Envelope(
+                    SET_LIMITS, change.limits().liveBytes(), change.limits().historyBytes());
+        }
+        Request.Advertise advertise = (Request.Advertise) command;
+        Envelope message = new Envelope(ADVERTISE, advertise.member()).with(ByteString.copyFromUtf8(advertise.text()));
+        message.numbers.addAll(advertise.members());
+        return message;
+    }
+
+    private static Envelope wrap(Request.Question question) {
+        if (question instanceof Request.Read read) {
+            return new Envelope(READ).with(read.txn());
+        } else if (question instanceof Request.Page page) {
+            return new Envelope(PAGE).with(Op.all(page.get()));
+        } else if (question instanceof Request.Inspect inspect) {
+            return new Envelope(INSPECT, inspect.id(), inspect.withKeys() ? 1 : 0);
+        } else if (question instanceof Request.AwaitTurn turn) {
+            return new Envelope(AWAIT_TURN, turn.createRevision())
+                    .with(turn.queue().key(), turn.queue().end(), turn.key());
+        } else if (question instanceof Request.AwaitChanges changes) {
+            Request.Cursor from = changes.from();
+            return new Envelope(AWAIT_CHANGES, from.clusterId(), from.revision(), from.skip())
+                    .with(changes.span().key(), changes.span().end());
+        }
+        return new Envelope(STATUS);
+    }
+
+    @Override
+    public Request decode(byte[] bytes) {
+        Envelope in = Envelope.decode(bytes);
+        return switch (in.kind == (int) in.kind ? (int) in.kind : 0) {
+            case WRITE -> new Request.Write(in.present(in.txn, "transaction"));
+            case GRANT -> new Request.Grant(in.number(0), in.number(1));
+            case RENEW -> new Request.Renew(in.number(0));
+            case REVOKE -> new Request.Revoke(in.number(0));
+            case AGE -> readAge(in);
+            case COMPACT -> new Request.Compact(in.number(0));
+            case BEGIN -> new Request.Begin(in.number(0));
+            case SET_LIMITS -> new Request.SetLimits(new StoreLimits(in.number(0), in.number(1)));
+            case ADVERTISE ->
+                new Request.Advertise(
+                        in.number(0),
+                        in.bytes(0).toStringUtf8(),
+                        List.copyOf(in.numbers.subList(1, in.numbers.size())));
+            case READ -> new Request.Read(in.present(in.txn, "transaction"));
+            case PAGE -> readPage(in);
+            case INSPECT -> new Request.Inspect(in.number(0), in.number(1) != 0);
+            case STATUS -> new Request.Status();
+            case AWAIT_TURN -> new Request.AwaitTurn(new Span(in.bytes(0), in.bytes(1)), in.bytes(2), in.number(0));
+            case AWAIT_CHANGES ->
+                new Request.AwaitChanges(
+                        new Span(in.bytes(0), in.bytes(1)),
+                        new Request.Cursor(in.number(0), in.number(1), in.number(2)));
+            default -> throw in.unknownKind();
+        };
+    }
+
+    private static Request readAge(Envelope in) {
+        List<Request.Aging> leases = new ArrayList<>();
+        for (int i = 0; i < in.numbers.size(); i += 3) {
+            leases.add(new Request.Aging(in.number(i), in.number(i + 1), in.number(i + 2)));
+        }
+        return new Request.Age(leases);
+    }
+
+    private static Request readPage(Envelope in) {
+        List<Op> operations = in.present(in.txn, "transaction").success();
+        return new Request.Page(in.present(
+                !operations.isEmpty() && operations.get(0) instanceof Op.Get get ? get : null, "read"));
+    }
+}

@@ -1,0 +1,174 @@
+package dev.coracle.store.internal.wire;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import dev.coracle.store.Event;
+import dev.coracle.store.KeyValue;
+import dev.coracle.store.Span;
+import dev.coracle.store.StoreLimits;
+import dev.coracle.store.internal.model.History;
+import dev.coracle.store.internal.model.Keyspace;
+import dev.coracle.store.internal.model.LeaseState;
+import dev.coracle.store.internal.model.State;
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+
+/**
+ * The state as a snapshot, independent of the shapes of its trees. Numbers are big-endian; lists and byte strings begin with a
+ * 32-bit length.
+ *
+ * <pre>
+ * "CSTO", version 1, cluster id, the two limits, advertisements, leases,
+ * oldest revision, whether it is compacted, its keys, its events, the events of each later revision
+ * </pre>
+ */
+public final class SnapshotFormat {
+    private static final int MAGIC = 0x4353544f;
+    private static final int VERSION = 1;
+    private static final int BUFFER_BYTES = 64 << 10;
+
+    private SnapshotFormat() {}
+
+    public static void write(State state, OutputStream target) throws IOException {
+        DataOutputStream out = new DataOutputStream(new BufferedOutputStream(target, BUFFER_BYTES));
+        out.writeInt(MAGIC);
+        out.writeByte(VERSION);
+        out.writeLong(state.clusterId());
+        out.writeLong(state.limits().liveBytes());
+        out.writeLong(state.limits().historyBytes());
+        out.writeInt(state.advertisements().size());
+        for (Map.Entry<Long, String> advertisement : state.advertisements().entrySet()) {
+            out.writeLong(advertisement.getKey());
+            writeBytes(ByteString.copyFromUtf8(advertisement.getValue()), out);
+        }
+        out.writeInt(state.leases().size());
+        for (LeaseState lease : state.leases().values()) {
+            out.writeLong(lease.id());
+            out.writeLong(lease.ttlMillis());
+            out.writeLong(lease.leftMillis());
+            out.writeLong(lease.stamp());
+            out.writeBoolean(lease.ownedByKey());
+        }
+        writeHistory(state.history(), out);
+        out.flush();
+    }
+
+    private static void writeHistory(History history, DataOutputStream out) throws IOException {
+        out.writeLong(history.oldest());
+        out.writeBoolean(history.compacted() != 0);
+        Keyspace base = history.keysAt(history.oldest());
+        out.writeInt(base.size());
+        for (KeyValue entry : base.ascending(Span.all())) {
+            writeEntry(entry, out);
+        }
+        writeEvents(history.eventsAt(history.oldest()), out);
+        out.writeInt((int) (history.newest() - history.oldest()));
+        for (long revision = history.oldest() + 1; revision <= history.newest(); revision++) {
+            writeEvents(history.eventsAt(revision), out);
+        }
+    }
+
+    private static void writeEvents(List<Event> events, DataOutputStream out) throws IOException {
+        out.writeInt(events.size());
+        for (Event event : events) {
+            writeEntry(event.entry(), out);
+        }
+    }
+
+    private static void writeEntry(KeyValue entry, DataOutputStream out) throws IOException {
+        writeBytes(entry.key(), out);
+        writeBytes(entry.value(), out);
+        out.writeLong(entry.createRevision());
+        out.writeLong(entry.modRevision());
+        out.writeLong(entry.version());
+        out.writeLong(entry.lease());
+    }
+
+    private static void writeBytes(ByteString bytes, DataOutputStream out) throws IOException {
+        out.writeInt(bytes.size());
+        bytes.writeTo(out);
+    }
+
+    public static State read(InputStream source) throws IOException {
+        DataInputStream in = new DataInputStream(new BufferedInputStream(source, BUFFER_BYTES));
+        if (in.readInt() != MAGIC) {
+            throw new IOException("this is no snapshot of a store; does the directory belong to another application?");
+        }
+        int version = in.readUnsignedByte();
+        if (version != VERSION) {
+            throw new IOException(
+                    "the store's snapshot has version " + version + ", which is not known here; update this member");
+        }
+        try {
+            long clusterId = in.readLong();
+            StoreLimits limits = new StoreLimits(in.readLong(), in.readLong());
+            Map<Long, String> advertisements = new TreeMap<>();
+            for (int i = in.readInt(); i > 0; i--) {
+                advertisements.put(in.readLong(), readBytes(in).toStringUtf8());
+            }
+            List<LeaseState> leases = new ArrayList<>();
+            for (int i = in.readInt(); i > 0; i--) {
+                leases.add(
+                        new LeaseState(in.readLong(), in.readLong(), in.readLong(), in.readLong(), in.readBoolean()));
+            }
+            return State.of(clusterId, readHistory(in), leases, limits, advertisements);
+        } catch (IllegalArgumentException e) {
+            throw new IOException("the store's snapshot is damaged: " + e.getMessage(), e);
+        }
+    }
+
+    private static History readHistory(DataInputStream in) throws IOException {
+        long oldest = in.readLong();
+        boolean compacted = in.readBoolean();
+        if (oldest < 1 || oldest > Long.MAX_VALUE / 2) {
+            throw new IllegalArgumentException("revision: " + oldest + " is out of range");
+        }
+        Keyspace keys = Keyspace.EMPTY;
+        for (int i = in.readInt(); i > 0; i--) {
+            keys = keys.after(new Event(readEntry(in), null));
+        }
+        List<Event> first = new ArrayList<>();
+        for (int i = in.readInt(); i > 0; i--) {
+            KeyValue entry = readEntry(in);
+            // The keys have the same entry already, unless it was deleted.
+            first.add(new Event(
+                    entry.version() == 0 ? entry : Objects.requireNonNullElse(keys.get(entry.key()), entry), null));
+        }
+        History history = History.of(oldest, compacted, keys, first);
+        for (int revisions = in.readInt(); revisions > 0; revisions--) {
+            List<Event> events = new ArrayList<>();
+            for (int i = in.readInt(); i > 0; i--) {
+                KeyValue entry = readEntry(in);
+                Event event = new Event(entry, keys.get(entry.key()));
+                keys = keys.after(event);
+                events.add(event);
+            }
+            history = history.append(keys, events);
+        }
+        return history;
+    }
+
+    private static KeyValue readEntry(DataInputStream in) throws IOException {
+        return new KeyValue(readBytes(in), readBytes(in), in.readLong(), in.readLong(), in.readLong(), in.readLong());
+    }
+
+    private static ByteString readBytes(DataInputStream in) throws IOException {
+        int length = in.readInt();
+        if (length < 0 || length > Wire.MAX_ENTRY_BYTES) {
+            throw new IllegalArgumentException("length: " + length + " must be from 0 to " + Wire.MAX_ENTRY_BYTES);
+        }
+        byte[] bytes = new byte[length];
+        in.readFully(bytes);
+        return UnsafeByteOperations.unsafeWrap(bytes);
+    }
+}

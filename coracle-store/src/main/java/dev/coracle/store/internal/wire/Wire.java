@@ -1,0 +1,67 @@
+package dev.coracle.store.internal.wire;
+
+import dev.coracle.Codec;
+import dev.coracle.codec.CodecException;
+import dev.coracle.codec.ProtobufReader;
+import dev.coracle.store.Op;
+import dev.coracle.store.StoreException;
+import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.model.Validation;
+import org.jspecify.annotations.Nullable;
+
+/** The codecs of the store's state machine, and the limit on a request. */
+public final class Wire {
+    public static final Codec<Request> REQUESTS = new RequestCodec();
+    public static final Codec<Reply> REPLIES = new ReplyCodec();
+
+    /** The size of a transaction at most, as in etcd. */
+    public static final int MAX_REQUEST_BYTES = 3 << 19;
+
+    /** The same with room for the envelope. */
+    public static final int MAX_ENTRY_BYTES = MAX_REQUEST_BYTES + 1024;
+
+    private Wire() {}
+
+    /** Refuses a request that is invalid or too large. Only one that passes may be encoded. */
+    public static void check(Request request) {
+        Validation.check(request);
+        if (request instanceof Request.Write write) {
+            checkSize(write.txn());
+        } else if (request instanceof Request.Read read) {
+            checkSize(read.txn());
+        } else if (request instanceof Request.Page page) {
+            checkSize(Op.all(page.get()));
+        } else if (request instanceof Request.AwaitChanges changes) {
+            checkSize(Op.all(Op.get(changes.span())));
+        }
+    }
+
+    private static void checkSize(Op.Txn txn) {
+        long size;
+        try {
+            size = OpFormat.TXN.sizeOf(txn);
+        } catch (ArithmeticException e) {
+            size = Integer.MAX_VALUE;
+        }
+        if (size > MAX_REQUEST_BYTES) {
+            throw new StoreException(
+                    StoreException.Kind.REQUEST_TOO_LARGE,
+                    "request: " + size + " bytes, must not exceed " + MAX_REQUEST_BYTES
+                            + "; split the value or the transaction");
+        }
+    }
+
+    /** The enums that travel are declared in the order of their numbers, which the fixtures hold fast. */
+    @SuppressWarnings("EnumOrdinal")
+    static int numberOf(Enum<?> constant) {
+        return constant.ordinal();
+    }
+
+    static <T> T required(@Nullable T value, ProtobufReader in, String field) throws CodecException {
+        if (value == null) {
+            throw in.malformed(field, "it is missing");
+        }
+        return value;
+    }
+}
