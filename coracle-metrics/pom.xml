@@ -12,6 +12,7 @@
   <dependencies>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle</artifactId></dependency>
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId></dependency>
+    <dependency><groupId>dev.coracle</groupId><artifactId>coracle-store</artifactId><optional>true</optional></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-junit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-registry-prometheus</artifactId><scope>test</scope></dependency>
     <!-- Reads Prometheus' text format. -->

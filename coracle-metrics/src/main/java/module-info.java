@@ -3,6 +3,7 @@ module dev.coracle.metrics {
     requires transitive dev.coracle;
     requires transitive micrometer.core;
     requires jdk.jfr;
+    requires static dev.coracle.store;
     requires static transitive org.jspecify;
 
     exports dev.coracle.metrics;

@@ -244,7 +244,7 @@ record Rules(String root) {
             new Module("transport-http", ".transport.http..", "core", "codec", "node"),
             new Module("framework", "", "core", "codec", "node", "wal", "transport-grpc"),
             new Module("store", ".store..", "core", "codec", "node", "framework"),
-            new Module("metrics", ".metrics..", "core", "node", "framework"),
+            new Module("metrics", ".metrics..", "core", "node", "framework", "store"),
             new Module("commands", ".commands..", "core", "codec", "node", "wal", "transport-grpc", "framework"),
             new Module(
                     "testkit",

@@ -5,7 +5,6 @@ import dev.coracle.RaftException;
 import dev.coracle.RaftStatus;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
-import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tag;
 import io.micrometer.core.instrument.Tags;
@@ -14,7 +13,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.ToDoubleFunction;
 
 /**
@@ -31,9 +29,7 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
     private final MemberObserver observer;
     private final Tags tags;
     private final LatestStatus status;
-
-    /** Each takes out something that was registered. */
-    private final List<Runnable> removals = new CopyOnWriteArrayList<>();
+    private final Registrations registrations = new Registrations();
 
     /**
      * Metrics without tags, for a process with one member.
@@ -148,7 +144,7 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
 
         PeerMeters peers = new PeerMeters(raft.id(), status, observer, registry, tags);
         observer.add(new WorkMeters(registry, tags), peers, raft);
-        removals.add(() -> observer.remove(peers));
+        registrations.add(() -> observer.remove(peers));
     }
 
     private void bindVitals(MeterRegistry registry) {
@@ -194,7 +190,7 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
         Optional<String> version = module.isNamed()
                 ? module.getDescriptor().rawVersion()
                 : Optional.ofNullable(Raft.class.getPackage().getImplementationVersion());
-        add(
+        registrations.add(
                 registry,
                 Gauge.builder("coracle.version.info", () -> 1)
                         .description(
@@ -224,7 +220,7 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
             ToDoubleFunction<RaftStatus> value,
             double otherwise,
             MeterRegistry registry) {
-        add(
+        registrations.add(
                 registry,
                 Gauge.builder(name, status, latest -> {
                             RaftStatus now = latest.get();
@@ -240,7 +236,7 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
             String name, String description, ToDoubleFunction<RaftStatus> value, MeterRegistry registry, Tag... more) {
         // The registry holds what it asks by a weak reference alone, but the function by a strong one.
         LatestStatus held = status;
-        add(
+        registrations.add(
                 registry,
                 FunctionCounter.builder(name, held, latest -> {
                             RaftStatus last = held.getLastKnown();
@@ -251,17 +247,12 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
                         .register(registry));
     }
 
-    private void add(MeterRegistry registry, Meter meter) {
-        removals.add(() -> registry.remove(meter));
-    }
-
     /**
      * Takes the member's meters out of the registries, so that those of another one can take their place: a registry keeps the
      * first meter of a name. Times stay, as they are of the whole process.
      */
     @Override
     public void close() {
-        removals.forEach(Runnable::run);
-        removals.clear();
+        registrations.removeAll();
     }
 }

@@ -1,0 +1,129 @@
+package dev.coracle.metrics;
+
+import dev.coracle.store.Store;
+import dev.coracle.store.StoreStatus;
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tag;
+import io.micrometer.core.instrument.Tags;
+import io.micrometer.core.instrument.binder.MeterBinder;
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
+
+/**
+ * Metrics of a {@link Store}: what this process holds and waits for, and on a member also the store's size. Their names begin
+ * with {@code coracle_store}, and reading them asks nobody. The application must depend on {@code coracle-store} itself.
+ *
+ * <p>{@link RaftMetrics} measures the store's {@linkplain Store#member member}.
+ *
+ * <pre>{@code
+ * new StoreMetrics(store).bindTo(registry);
+ * }</pre>
+ */
+public final class StoreMetrics implements MeterBinder, AutoCloseable {
+    private final Store store;
+    private final Tags tags;
+    private final Registrations registrations = new Registrations();
+
+    /** Metrics without tags, for a process with one store. */
+    public StoreMetrics(Store store) {
+        this(store, List.of());
+    }
+
+    /**
+     * Metrics that can be told from those of other stores in the same registry.
+     *
+     * @param tags for all meters, the same keys for each store
+     */
+    public StoreMetrics(Store store, Iterable<Tag> tags) {
+        this.store = store;
+        this.tags = Tags.of(tags);
+    }
+
+    @Override
+    public void bindTo(MeterRegistry registry) {
+        gauge(
+                "coracle.store.holders",
+                "Locks and elections that this process holds.",
+                () -> store.activity().holders(),
+                registry);
+        gauge(
+                "coracle.store.waiters",
+                "Attempts of this process that wait for a lock or an election.",
+                () -> store.activity().waiters(),
+                registry);
+        // The registry refers to the store weakly, but to the function strongly.
+        registrations.add(
+                registry,
+                FunctionCounter.builder("coracle.store.lost.holds", store, unused ->
+                                (double) store.activity().lostHolds())
+                        .description(
+                                "Holds that this process has lost, mostly because it could not renew its lease in time."
+                                        + " Another process may have had the lock while this one still worked.")
+                        .tags(tags)
+                        .register(registry));
+        if (store.member().isPresent()) {
+            bindSize(registry);
+        }
+    }
+
+    private void bindSize(MeterRegistry registry) {
+        size(
+                "coracle.store.leases",
+                "Leases in the store: one for each process that uses locks, and one for each key that expires.",
+                StoreStatus::leases,
+                registry);
+        size("coracle.store.keys", "Keys in the store.", StoreStatus::keys, registry);
+        size(
+                "coracle.store.revision",
+                "The revision that this member has applied. Each request that changes keys raises it by one.",
+                StoreStatus::revision,
+                registry);
+        size(
+                "coracle.store.live.bytes",
+                "The size of the keys, values and leases. At its limit the store refuses to grow, and grants no locks.",
+                StoreStatus::liveBytes,
+                registry);
+        size(
+                "coracle.store.live.limit.bytes",
+                "The limit of coracle_store_live_bytes.",
+                status -> status.limits().liveBytes(),
+                registry);
+        size(
+                "coracle.store.history.bytes",
+                "The size of the history. At its limit the oldest revisions are dropped, which is normal.",
+                StoreStatus::historyBytes,
+                registry);
+        size(
+                "coracle.store.history.limit.bytes",
+                "The limit of coracle_store_history_bytes.",
+                status -> status.limits().historyBytes(),
+                registry);
+    }
+
+    private void size(String name, String description, ToLongFunction<StoreStatus> value, MeterRegistry registry) {
+        gauge(name, description, () -> sizeNow(value), registry);
+    }
+
+    /** A member that has stopped does not know the size any more. */
+    private double sizeNow(ToLongFunction<StoreStatus> value) {
+        StoreStatus status = store.activity().status();
+        return status == null || store.member().orElseThrow().stopped().isDone()
+                ? Double.NaN
+                : (double) value.applyAsLong(status);
+    }
+
+    private void gauge(String name, String description, Supplier<Number> value, MeterRegistry registry) {
+        registrations.add(
+                registry,
+                Gauge.builder(name, value).description(description).tags(tags).register(registry));
+    }
+
+    /** Takes the store's meters out of the registries, so that those of another one can take their place. */
+    @Override
+    public void close() {
+        registrations.removeAll();
+    }
+}

@@ -1,0 +1,102 @@
+package dev.coracle.metrics;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.coracle.store.Hold;
+import dev.coracle.store.Op;
+import dev.coracle.store.Span;
+import dev.coracle.store.Store;
+import dev.coracle.store.StoreLimits;
+import dev.coracle.store.StoreStatus;
+import io.micrometer.core.instrument.Tags;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class StoreMetricsTest {
+    private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+    private Store store;
+
+    @BeforeEach
+    void start() throws Exception {
+        store = Store.builder()
+                .requestTimeout(Duration.ofSeconds(30))
+                .start(member -> member.raftAddress("127.0.0.1:0").inMemory().tickInterval(Duration.ofMillis(20)));
+    }
+
+    @AfterEach
+    void close() {
+        store.close();
+    }
+
+    private Scrape scrape() {
+        return new Scrape(registry.scrape());
+    }
+
+    @Test
+    void tellTheSizeWhileTheMemberRuns() {
+        new StoreMetrics(store).bindTo(registry);
+        store.setLimits(new StoreLimits(1_000_000, 2_000_000));
+        store.keys().put(Op.put("a", "1").withTtl(Duration.ofHours(1))).join();
+        store.keys().put(Op.put("b", "2")).join();
+        store.keys().put(Op.put("b", "3")).join();
+
+        StoreStatus status = store.status();
+        Scrape scrape = scrape();
+        assertThat(scrape.value("coracle_store_keys")).isEqualTo(2);
+        assertThat(scrape.value("coracle_store_leases")).isEqualTo(1);
+        assertThat(scrape.value("coracle_store_revision")).isEqualTo((double) status.revision());
+        assertThat(scrape.value("coracle_store_live_bytes")).isEqualTo((double) status.liveBytes());
+        assertThat(scrape.value("coracle_store_history_bytes")).isEqualTo((double) status.historyBytes());
+        assertThat(scrape.value("coracle_store_live_limit_bytes")).isEqualTo(1_000_000);
+        assertThat(scrape.value("coracle_store_history_limit_bytes")).isEqualTo(2_000_000);
+
+        store.close();
+        assertThat(scrape().value("coracle_store_keys")).isNaN();
+    }
+
+    @Test
+    void countHoldersWaitersAndLosses() throws Exception {
+        new StoreMetrics(store).bindTo(registry);
+        Hold first = store.lock("a").acquire();
+        CountDownLatch changes = new CountDownLatch(1);
+        var unused = store.keys().watch(Span.all(), first.token() + 1, events -> changes.countDown());
+        FutureTask<Hold> second = new FutureTask<>(store.lock("a")::acquire);
+        new Thread(second).start();
+        changes.await();
+        assertThat(scrape().value("coracle_store_holders")).isEqualTo(1);
+        assertThat(scrape().value("coracle_store_waiters")).isEqualTo(1);
+
+        first.close();
+        Hold last = second.get();
+        assertThat(scrape().value("coracle_store_lost_holds_total")).isZero();
+
+        store.close();
+        last.lost().join();
+        assertThat(scrape().value("coracle_store_holders")).isZero();
+        assertThat(scrape().value("coracle_store_waiters")).isZero();
+        assertThat(scrape().value("coracle_store_lost_holds_total")).isEqualTo(1);
+    }
+
+    @Test
+    void tagsTellStoresApartAndAConnectedProcessHasNoSize() throws Exception {
+        try (Store connected = Store.connect(store.member().orElseThrow().raftAddress());
+                StoreMetrics ofMember = new StoreMetrics(store, Tags.of("store", "member"));
+                StoreMetrics ofConnected = new StoreMetrics(connected, Tags.of("store", "connected"))) {
+            ofConnected.bindTo(registry);
+            assertThat(scrape().names()).hasSize(3);
+            ofMember.bindTo(registry);
+            var unused = connected.lock("a").acquire();
+            assertThat(scrape().value("coracle_store_holders", "store", "connected"))
+                    .isEqualTo(1);
+            assertThat(scrape().value("coracle_store_holders", "store", "member"))
+                    .isZero();
+        }
+        assertThat(registry.getMeters()).isEmpty();
+    }
+}
