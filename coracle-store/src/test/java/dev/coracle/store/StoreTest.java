@@ -1,0 +1,334 @@
+package dev.coracle.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import dev.coracle.Codec;
+import dev.coracle.StoppedMember;
+import dev.coracle.World;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Three real members and a connected process, as an application uses them. */
+@Timeout(120)
+class StoreTest {
+    private static final Duration PATIENT = Duration.ofSeconds(60);
+    private static final List<Store> MEMBERS = new ArrayList<>();
+    private static final ExecutorService THREADS = Executors.newCachedThreadPool();
+    private static Store member;
+    private static Store client;
+
+    private static Store.Builder patient() {
+        return Store.builder().requestTimeout(PATIENT).leaseTtl(PATIENT);
+    }
+
+    private static String addressOf(Store store) {
+        return store.member().orElseThrow().raftAddress();
+    }
+
+    private static Store connect() {
+        return patient().connect(builder -> builder.addresses(addressOf(MEMBERS.get(0))));
+    }
+
+    @BeforeAll
+    static void start() throws Exception {
+        MEMBERS.add(patient().start(first -> first.raftAddress("127.0.0.1:0").inMemory()));
+        for (int i = 0; i < 2; i++) {
+            MEMBERS.add(patient()
+                    .start(next -> next.raftAddress("127.0.0.1:0").inMemory().join(addressOf(MEMBERS.get(0)))));
+        }
+        member = MEMBERS.get(2);
+        client = connect();
+    }
+
+    @AfterAll
+    static void close() {
+        THREADS.shutdownNow();
+        client.close();
+        MEMBERS.forEach(Store::close);
+    }
+
+    /** Waits for the next event below a prefix. */
+    private static CompletableFuture<Event> nextEvent(String prefix) {
+        CompletableFuture<Event> event = new CompletableFuture<>();
+        Watch watch = client.keys()
+                .watch(Span.prefix(prefix), client.status().revision() + 1, events -> event.complete(events.get(0)));
+        return event.whenComplete((first, failure) -> watch.close());
+    }
+
+    private static KeyValue firstEntry(String prefix) {
+        return client.keys().get(Op.get(Span.prefix(prefix))).join().first().orElseThrow();
+    }
+
+    @Test
+    void contendersHoldOneAfterTheOtherWithRisingTokens() throws Exception {
+        List<Long> tokens = new ArrayList<>();
+        AtomicInteger inside = new AtomicInteger();
+        List<Future<?>> contenders = new ArrayList<>();
+        for (Store store : List.of(client, client, member, MEMBERS.get(0), MEMBERS.get(1))) {
+            contenders.add(THREADS.submit(() -> {
+                for (int i = 0; i < 40; i++) {
+                    try (Hold hold = store.lock("turns").acquire()) {
+                        assertThat(inside.incrementAndGet()).isEqualTo(1);
+                        tokens.add(hold.token());
+                        inside.decrementAndGet();
+                    }
+                }
+                return null;
+            }));
+        }
+        for (Future<?> contender : contenders) {
+            contender.get();
+        }
+
+        assertThat(tokens).hasSize(200).isSorted().doesNotHaveDuplicates();
+    }
+
+    @Test
+    void attemptsThatGiveUpLeaveNoKey() throws Exception {
+        try (Hold hold = member.lock("busy").acquire()) {
+            assertThat(client.lock("busy").tryLock()).isFalse();
+            assertThat(client.lock("busy").tryAcquire(Duration.ofMillis(20))).isEmpty();
+            CompletableFuture<Event> queued = nextEvent("busy/");
+            FutureTask<Hold> waiter = new FutureTask<>(client.lock("busy")::acquire);
+            Thread thread = new Thread(waiter);
+            thread.start();
+            queued.get();
+            thread.interrupt();
+            assertThatThrownBy(waiter::get).hasCauseInstanceOf(InterruptedException.class);
+            assertThat(hold.isValid()).isTrue();
+        }
+        // The client still renews its lease, so a key that it had left would block this.
+        member.lock("busy").acquire().close();
+    }
+
+    @Test
+    void aLockIsReentrantForItsThreadAlone() throws Exception {
+        FencedLock lock = client.lock("reentrant");
+        lock.lock();
+        long token = lock.currentHold().orElseThrow().token();
+        assertThat(client.lock("reentrant").tryLock()).isTrue();
+        lock.unlock();
+
+        assertThat(lock.currentHold().map(Hold::token)).contains(token);
+        assertThat(THREADS.submit(() -> lock.tryLock()).get()).isFalse();
+        assertThatThrownBy(THREADS.submit(lock::unlock)::get).hasCauseInstanceOf(IllegalMonitorStateException.class);
+        lock.unlock();
+        assertThat(lock.currentHold()).isEmpty();
+        member.lock("reentrant").acquire().close();
+    }
+
+    @Test
+    void namesDoNotReachIntoEachOther() throws Exception {
+        client.map("a", Codec.utf8()).put("k", "v");
+        List<Hold> holds = new ArrayList<>();
+        for (String name : List.of("a/b", "a%2Fb", "a", "map:a")) {
+            holds.add(client.lock(name).tryAcquire(PATIENT).orElseThrow());
+        }
+        holds.forEach(Hold::close);
+
+        assertThatThrownBy(() -> client.lock("")).hasMessageContaining("must be from 1 to 1024");
+        assertThatThrownBy(() -> client.counter("\ud800")).hasMessageContaining("unpaired surrogate");
+    }
+
+    @Test
+    void aHoldWhoseLeaseHasEndedIsLostAndItsGuardFails() throws Exception {
+        try (Store holder = connect()) {
+            Hold hold = holder.lock("revoked").acquire();
+            Op.Txn fenced = Op.when(hold.guard()).then(Op.put("fenced", ""));
+            assertThat(holder.keys().txn(fenced).get().succeeded()).isTrue();
+
+            client.keys().revoke(firstEntry("revoked/").lease()).get();
+            assertThat(holder.keys().txn(fenced).get().succeeded()).isFalse();
+            // The next use of the lease finds out, and goes on with a new one.
+            holder.lock("another").acquire().close();
+
+            assertThat(hold.lost().get()).isSameAs(hold);
+            assertThat(hold.isValid()).isFalse();
+            assertThatThrownBy(hold::close)
+                    .isInstanceOf(HoldLostException.class)
+                    .hasMessageContaining("its lease has ended");
+            assertThat(holder.activity()).isEqualTo(new StoreActivity(0, 0, 1, null));
+        }
+    }
+
+    @Test
+    void closingAStoreFreesItsLocksAndEndsItsWaitersAndWatches() throws Exception {
+        Store closing = connect();
+        Hold hold = closing.lock("closing").acquire();
+        Watch watch = closing.election("closing").watch(leader -> {});
+        CompletableFuture<Event> queued = nextEvent("closing/");
+        Future<Hold> waiter = THREADS.submit(closing.lock("closing")::acquire);
+        queued.get();
+
+        closing.close();
+
+        assertThat(hold.isValid()).isFalse();
+        assertThat(watch.ended()).isCompleted();
+        assertThatThrownBy(waiter::get).hasMessageContaining("the store is closed");
+        assertThatThrownBy(() -> closing.counter("n").add(1)).hasMessageContaining("the store is closed");
+        member.lock("closing").acquire().close();
+    }
+
+    @Test
+    void aLeaderThatLosesIsInterruptedAndCampaignsAgain() throws Exception {
+        BlockingQueue<Optional<String>> leaders = new LinkedBlockingQueue<>();
+        BlockingQueue<Long> tokens = new LinkedBlockingQueue<>();
+        AtomicInteger runs = new AtomicInteger();
+        try (Store candidate = connect();
+                Watch watch = member.election("report").watch(leaders::add)) {
+            assertThat(leaders.take()).isEmpty();
+            Future<Boolean> interruptedAfterwards = THREADS.submit(() -> {
+                candidate.election("report").runWhileLeader("me", hold -> {
+                    tokens.add(hold.token());
+                    new CountDownLatch(runs.incrementAndGet() == 1 ? 1 : 0).await();
+                });
+                return Thread.interrupted();
+            });
+            long first = tokens.take();
+            assertThat(client.election("report").leader()).contains("me");
+
+            client.keys().revoke(firstEntry("report/").lease()).get();
+            candidate.lock("another").acquire().close();
+
+            assertThat(tokens.take()).isGreaterThan(first);
+            assertThat(interruptedAfterwards.get()).isFalse();
+            assertThat(List.of(leaders.take(), leaders.take(), leaders.take(), leaders.take()))
+                    .map(leader -> leader.orElse("-"))
+                    .containsExactly("me", "-", "me", "-");
+            assertThat(watch.ended()).isNotDone();
+        }
+    }
+
+    @Test
+    void aMapIsSharedAndItsListenerSeesTheContentAndThenEveryChange() throws Exception {
+        StoreMap<Long> map = client.map("orders", Codec.int64());
+        BlockingQueue<String> seen = new LinkedBlockingQueue<>();
+        map.put("", 1L);
+        Watch watch = member.map("orders", Codec.int64()).watch(new StoreMap.Listener<>() {
+            @Override
+            public void onContent(Map<String, Long> content) {
+                seen.add(content.toString());
+            }
+
+            @Override
+            public void onChange(String key, Optional<Long> value) {
+                seen.add(key + "=" + value.orElse(0L));
+            }
+        });
+        assertThat(seen.take()).isEqualTo("{=1}");
+
+        assertThat(map.putIfAbsent("a", 2L)).isTrue();
+        assertThat(map.putIfAbsent("a", 3L)).isFalse();
+        assertThat(map.replace("a", 3L, 4L)).isFalse();
+        assertThat(map.replace("a", 2L, 5L)).isTrue();
+        assertThat(map.compute("a", old -> old.map(value -> value + 1))).contains(6L);
+        assertThat(map.remove("")).isTrue();
+        assertThat(map.remove("")).isFalse();
+        map.put("brief", 7L, Duration.ofMillis(1));
+
+        for (String change : List.of("a=2", "a=5", "a=6", "=0", "brief=7", "brief=0")) {
+            assertThat(seen.take()).isEqualTo(change);
+        }
+        assertThat(map.toMap()).isEqualTo(Map.of("a", 6L));
+        assertThat(map.size()).isEqualTo(1);
+        watch.close();
+    }
+
+    @Test
+    void moreWritesThanOneSessionTakesAreEachAppliedOnce() {
+        Op.Txn add = Op.all(new Op.Add(ByteString.copyFromUtf8("counter:many"), 1));
+
+        CompletableFuture.allOf(Stream.generate(() -> client.keys().txn(add))
+                        .limit(1000)
+                        .toArray(CompletableFuture<?>[]::new))
+                .join();
+
+        assertThat(member.counter("many").add(-1)).isEqualTo(999);
+        assertThat(client.counter("many").get()).isEqualTo(999);
+    }
+
+    @Test
+    void readsAndRevisionsLargerThanAFrameArriveInPages() throws Exception {
+        ByteString large = ByteString.copyFrom(new byte[1 << 20]);
+        long lease = client.keys().grant(PATIENT).get().id();
+        for (int i = 10; i < 30; i++) {
+            client.keys()
+                    .put(Op.put(ByteString.copyFromUtf8("large/" + i).concat(large), ByteString.EMPTY)
+                            .withLease(lease))
+                    .get();
+        }
+        Op.Get all = Op.get(Span.prefix("large/"));
+
+        assertThat(client.keys().get(all).get().entries()).hasSize(20);
+        Result.Get some = client.keys().get(all.withLimit(3)).get();
+        assertThat(List.of(some.entries().size(), some.count(), some.more())).containsExactly(3, 20L, true);
+        assertThatThrownBy(client.keys().get(all.sortedBy(Op.Get.Sort.KEY, true))::get)
+                .hasMessageContaining("set a limit");
+        assertThatThrownBy(client.keys().put(Op.put(large, large))::get)
+                .hasMessageContaining("must not exceed 1572864");
+
+        BlockingQueue<Integer> sizes = new LinkedBlockingQueue<>();
+        Watch watch =
+                client.keys().watch(all.span(), client.keys().revoke(lease).get(), events -> sizes.add(events.size()));
+        assertThat(sizes.take()).isEqualTo(20);
+        watch.close();
+    }
+
+    @Test
+    void aListenerThatThrowsEndsItsWatch() {
+        Watch watch = client.election("throws").watch(leader -> {
+            throw new IllegalStateException("of the listener");
+        });
+
+        assertThatThrownBy(watch.ended()::get).hasRootCauseMessage("of the listener");
+    }
+
+    @Test
+    void aRestoredStoreHasItsKeysAndGivesHigherTokens(@TempDir Path folder) throws Exception {
+        ByteArrayOutputStream backup = new ByteArrayOutputStream();
+        long lastToken;
+        try (Store lost =
+                patient().start(only -> only.raftAddress("127.0.0.1:0").dataDirectory(folder.resolve("lost")))) {
+            lost.counter("n").add(5);
+            lost.member().orElseThrow().backup(backup);
+            try (Hold hold = lost.lock("l").acquire()) {
+                lastToken = hold.token();
+            }
+        }
+        Path directory = folder.resolve("restored");
+        StoppedMember.restore(new ByteArrayInputStream(backup.toByteArray()), directory, null, World.real());
+
+        try (Store restored =
+                        patient().start(only -> only.raftAddress("127.0.0.1:0").dataDirectory(directory));
+                Hold hold = restored.lock("l").acquire()) {
+            assertThat(hold.token()).isGreaterThan(lastToken);
+            assertThat(restored.counter("n").get()).isEqualTo(5);
+            assertThatThrownBy(
+                            restored.keys().watch(Span.all(), 2, events -> {}).ended()::get)
+                    .hasMessageContaining("compacted");
+        }
+    }
+}

@@ -1,0 +1,202 @@
+package dev.coracle.store.internal.member;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import dev.coracle.EntryInfo;
+import dev.coracle.World;
+import dev.coracle.store.Op;
+import dev.coracle.store.Span;
+import dev.coracle.store.StoreException;
+import dev.coracle.store.internal.client.Cluster;
+import dev.coracle.store.internal.model.Applying;
+import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.model.Validation;
+import dev.coracle.store.internal.wire.SnapshotFormat;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** A member's waiting questions and its lease timer, on a clock and a worker that the test drives. */
+class StoreMachineTest {
+    private static final long CLUSTER = 7;
+    private static final Duration TIME_LEFT = Duration.ofSeconds(10);
+
+    private long nanos = Long.MAX_VALUE - 1_000_000;
+    private long index;
+    private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
+    private final StoreMachine machine = new StoreMachine(() -> nanos);
+
+    StoreMachineTest() {
+        World.Worker worker = new World.Worker() {
+            @Override
+            public void execute(Runnable task) {
+                tasks.add(task);
+            }
+
+            @Override
+            public void schedule(Runnable task, long delayNanos) {
+                throw new AssertionError("questions have no timers of their own");
+            }
+
+            @Override
+            public void close() {}
+        };
+        machine.open(CLUSTER, new Questions(machine.waiters(), machine.leases(), worker, () -> nanos));
+        apply(new Request.Begin(CLUSTER));
+    }
+
+    private void work() {
+        while (!tasks.isEmpty()) {
+            tasks.remove().run();
+        }
+    }
+
+    private void apply(Request request) {
+        machine.apply(request, EntryInfo.of(++index, null));
+        work();
+    }
+
+    private void write(Op operation) {
+        apply(new Request.Write(Op.all(operation)));
+    }
+
+    private CompletableFuture<Reply> ask(Request question) {
+        CompletableFuture<Reply> answer = machine.queryAsync(question, TIME_LEFT);
+        work();
+        return answer;
+    }
+
+    private CompletableFuture<Reply> changes(Span span, long revision) {
+        return ask(new Request.AwaitChanges(span, new Request.Cursor(CLUSTER, revision, 0)));
+    }
+
+    private CompletableFuture<Reply> turn(String key, long createRevision) {
+        return ask(new Request.AwaitTurn(Span.prefix("l/"), ByteString.copyFromUtf8(key), createRevision));
+    }
+
+    private void pass(Duration time) {
+        nanos += time.toNanos();
+        machine.waiters().expire(nanos);
+        work();
+    }
+
+    private static Reply nothingBefore(long revision) {
+        return new Reply.Changes(List.of(), new Request.Cursor(CLUSTER, revision, 0));
+    }
+
+    @Test
+    void aChangeWakesExactlyTheSpansThatContainIt() {
+        Random random = new Random(1);
+        Supplier<ByteString> keys = () -> {
+            byte[] key = new byte[1 + random.nextInt(3)];
+            for (int i = 0; i < key.length; i++) {
+                key[i] = (byte) (random.nextInt(4) - 2);
+            }
+            return ByteString.copyFrom(key);
+        };
+        for (int round = 0; round < 3000; round++) {
+            Span span = List.of(Span.of(keys.get()), Span.prefix(keys.get()), new Span(keys.get(), keys.get()))
+                    .get(round % 3);
+            ByteString key = keys.get();
+            CompletableFuture<Reply> answer = changes(span, machine.state().revision() + 1);
+
+            write(Op.put(key, ByteString.EMPTY));
+
+            assertThat(answer.isDone()).as("round %d", round).isEqualTo(span.contains(key));
+            answer.cancel(false);
+        }
+    }
+
+    @Test
+    void anIdleCursorAdvancesPastACompactionAndNoCursorMovesBack() {
+        CompletableFuture<Reply> idle = changes(Span.of("idle"), 2);
+        CompletableFuture<Reply> ahead = changes(Span.all(), 50);
+        write(Op.put("other", "1"));
+        write(Op.put("other", "2"));
+        apply(new Request.Compact(3));
+
+        pass(TIME_LEFT.dividedBy(2));
+
+        assertThat(idle).isCompletedWithValue(nothingBefore(4));
+        assertThat(ahead).isCompletedWithValue(nothingBefore(50));
+    }
+
+    @Test
+    void aSnapshotWakesTheCursorsWithWhatTheyMissed() throws IOException {
+        CompletableFuture<Reply> answer = changes(Span.of("a"), 2);
+        Applying leader = new Applying();
+        leader.write(Op.put("a", "1"));
+        ByteArrayOutputStream snapshot = new ByteArrayOutputStream();
+        SnapshotFormat.write(leader.state, snapshot);
+
+        machine.restore(new ByteArrayInputStream(snapshot.toByteArray()));
+        work();
+
+        assertThat(((Reply.Changes) answer.getNow(null)).events()).isEqualTo(leader.last.events());
+    }
+
+    @Test
+    void aWaiterIsFirstOnlyWhenAllBeforeItAreGone() {
+        CompletableFuture<Reply> second = turn("l/b", 3);
+        CompletableFuture<Reply> third = turn("l/a", 4);
+        for (String key : List.of("l/c", "l/b", "l/a")) {
+            assertThat(third).as("before its key is applied here").isNotDone();
+            write(Op.put(key, ""));
+        }
+
+        write(Op.delete(Span.of("l/b")));
+        assertThat(second).isCompletedWithValue(Reply.Turn.GONE);
+        assertThat(third).isNotDone();
+
+        write(Op.delete(Span.of("l/c")));
+        assertThat(third).isCompletedWithValue(Reply.Turn.FIRST);
+    }
+
+    @Test
+    void questionsBeyondTheLimitAreRefusedAtOnce() {
+        List<CompletableFuture<Reply>> waiting = Stream.generate(() -> changes(Span.of("a"), 2))
+                .limit(Waiters.MAX_WAITING)
+                .toList();
+
+        assertThat(((Reply.Refused) changes(Span.of("a"), 2).getNow(null)).kind())
+                .isEqualTo(StoreException.Kind.OVERLOADED);
+        write(Op.put("a", "1"));
+        assertThat(waiting).allMatch(CompletableFuture::isDone);
+        assertThat(changes(Span.of("a"), 3)).isNotDone();
+    }
+
+    @Test
+    void nothingIsAnsweredWhileTheStateBelongsToAnotherCluster() {
+        apply(new Request.Begin(CLUSTER + 1));
+
+        assertThatThrownBy(ask(new Request.Status())::join).hasRootCauseMessage(Cluster.STARTING);
+    }
+
+    @Test
+    void aLeaseIsDueAfterItsTimeOrFiveMinutesButNotAtANewLeader() {
+        long longLed = Duration.ofSeconds(5).toNanos();
+        apply(new Request.Grant(1, 10_000));
+        apply(new Request.Grant(2, Validation.MAX_TTL_MILLIS));
+
+        pass(Duration.ofMillis(9_999));
+        assertThat(machine.leases().due(longLed)).isEmpty();
+        pass(Duration.ofMillis(1));
+        assertThat(machine.leases().due(longLed - 1)).isEmpty();
+        assertThat(machine.leases().due(longLed)).containsExactly(new Request.Aging(1, 2, 10_000));
+
+        apply(new Request.Age(machine.leases().due(longLed)));
+        pass(Duration.ofSeconds(290));
+        assertThat(machine.leases().due(longLed)).containsExactly(new Request.Aging(2, 3, 300_000));
+    }
+}

@@ -1,0 +1,75 @@
+package dev.coracle.store.internal.model;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.coracle.EntryInfo;
+import dev.coracle.store.Op;
+import dev.coracle.store.Result;
+import dev.coracle.store.StoreException;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.List;
+
+/** A state to which a test applies one command after the other. */
+public final class Applying {
+    public State state;
+    public long index;
+    public Instant time = Instant.EPOCH;
+    public Transition last;
+
+    public Applying() {
+        this(State.empty(), 0);
+        apply(new Request.Begin(7));
+    }
+
+    public Applying(State state, long index) {
+        this.state = state;
+        this.index = index;
+    }
+
+    public static ByteString bytes(String text) {
+        return ByteString.copyFrom(text, StandardCharsets.ISO_8859_1);
+    }
+
+    public Reply apply(Request request) {
+        last = new Transition(state, request, EntryInfo.of(++index, time));
+        state = last.state();
+        return last.reply();
+    }
+
+    public Result.Txn run(Op.Txn txn) {
+        return ((Reply.Ran) apply(new Request.Write(txn))).result();
+    }
+
+    public Result.Txn write(Op... operations) {
+        return run(Op.all(operations));
+    }
+
+    public Result.Get get(Op.Get get) {
+        return (Result.Get) Reader.bounded().read(state, Op.all(get)).results().get(0);
+    }
+
+    public List<String> keys(Op.Get get) {
+        return get(get).entries().stream()
+                .map(entry -> entry.key().toString(StandardCharsets.ISO_8859_1))
+                .toList();
+    }
+
+    public long grant(long ttlMillis) {
+        return ((Reply.OfLease) apply(new Request.Grant(0, ttlMillis))).lease().id();
+    }
+
+    /** The kind of a refusal, which must have changed nothing. */
+    public StoreException.Kind refusal(Request request) {
+        State before = state;
+        Reply reply = apply(request);
+        assertThat(reply).isInstanceOf(Reply.Refused.class);
+        assertThat(state).isSameAs(before);
+        return ((Reply.Refused) reply).kind();
+    }
+
+    public StoreException.Kind refusal(Op... operations) {
+        return refusal(new Request.Write(Op.all(operations)));
+    }
+}
