@@ -124,12 +124,13 @@ class ArchitectureTest {
                 "internal.state.Upwards.entryPoint()",
                 "metrics.Outsider.internal()");
         PackageOrder.ofTransport(ROOT).rule().check(MAIN);
+        PackageOrder.ofStore(ROOT).rule().check(MAIN);
     }
 
     @Test
     void eachInternalPackageHasItsPlaceInTheOrderAndInTheDocs() throws IOException {
         String docs = Files.readString(Path.of(System.getProperty("coracle.root"), "ARCHITECTURE.md"));
-        for (PackageOrder order : List.of(PackageOrder.ofFramework(ROOT), PackageOrder.ofTransport(ROOT))) {
+        for (PackageOrder order : List.of(PackageOrder.ofFramework(ROOT), PackageOrder.ofTransport(ROOT), PackageOrder.ofStore(ROOT))) {
             assertThat(MAIN.stream().filter(order::isInternal).map(order::packageOf))
                     .hasSameElementsAs(order.packages());
             assertThat(docs)

@@ -11,11 +11,16 @@ import java.util.List;
 
 /**
  * The order of a module's internal packages. Each may use those before it, and the API without its entry points. Other
- * modules may use none of them.
+ * modules may use none of them, unless they are friends.
  *
  * @param api the module's exported package; the internal ones are below its subpackage {@code internal}
+ * @param friends the packages of the modules to which the internal ones are exported
  */
-record PackageOrder(String api, List<String> entryPoints, List<String> packages) {
+record PackageOrder(String api, List<String> entryPoints, List<String> packages, List<String> friends) {
+    PackageOrder(String api, List<String> entryPoints, List<String> packages) {
+        this(api, entryPoints, packages, List.of());
+    }
+
     static PackageOrder ofFramework(String root) {
         return new PackageOrder(
                 root,
@@ -76,6 +81,14 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages)
                         "server"));
     }
 
+    static PackageOrder ofStore(String root) {
+        return new PackageOrder(
+                root + ".store",
+                List.of("Store$Builder"),
+                List.of("model", "wire", "client", "member", "lock", "facade"),
+                List.of(root + ".testkit", root + ".etcd"));
+    }
+
     ArchRule rule() {
         return classes()
                 .should(ArchConditions.onlyHaveDependenciesWhere(
@@ -86,7 +99,7 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages)
         JavaClass origin = dependency.getOriginClass();
         JavaClass target = dependency.getTargetClass().getBaseComponentType();
         if (!isInternal(origin)) {
-            return !isInternal(target) || origin.getPackageName().equals(api);
+            return !isInternal(target) || origin.getPackageName().equals(api) || friends.stream().anyMatch(origin.getPackageName()::startsWith);
         }
         return isInternal(target) ? position(target) <= position(origin) : !isEntryPoint(target);
     }

@@ -157,7 +157,7 @@ record Rules(String root) {
                 .flatMap(each -> each);
         return noClasses()
                 .that()
-                .resideInAnyPackage(root, root + ".internal..", root + ".testkit..", root + ".sim..")
+                .resideInAnyPackage(root, root + ".internal..", root + ".store..", root + ".testkit..", root + ".sim..")
                 .and(DescribedPredicate.describe(
                         "are not among " + outside,
                         found -> outside.stream()
