@@ -45,13 +45,13 @@ final class SessionPool {
                     "too many writes are pending; at most " + MAX_SESSIONS * WINDOW + " may be"));
         }
         CompletableFuture<Reply> reply = new CompletableFuture<>();
-        var opened = slot.session.whenComplete((session, notOpened) -> {
+        var unusedOpened = slot.session.whenComplete((session, notOpened) -> {
             if (notOpened != null) {
                 release(slot, true);
                 reply.completeExceptionally(notSent(RaftException.of(notOpened)));
                 return;
             }
-            var proposed = session.propose(command, timeLeft.get()).whenComplete((result, failure) -> {
+            var unusedProposed = session.propose(command, timeLeft.get()).whenComplete((result, failure) -> {
                 release(
                         slot,
                         failure != null && RaftException.of(failure).kind() == RaftException.Kind.SESSION_EXPIRED);

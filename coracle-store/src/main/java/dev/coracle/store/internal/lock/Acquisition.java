@@ -126,8 +126,8 @@ final class Acquisition {
                 .then(
                         Op.put(claim.key, value).withLease(lease.id),
                         Op.get(queue).withContent(Op.Get.Content.COUNT));
-        var placed = claim.place(txn, keeper.ttl()).whenComplete((result, failure) -> onPlaced(claim, result, failure));
-        var lost = claim.lost.thenRun(() -> beginAgain(claim));
+        var unusedPlaced = claim.place(txn, keeper.ttl()).whenComplete((result, failure) -> onPlaced(claim, result, failure));
+        var unusedLost = claim.lost.thenRun(() -> beginAgain(claim));
         if (outcome.isDone()) {
             withdrawUnlessWon();
         }

@@ -34,13 +34,13 @@ final class QueuedHold implements Hold {
         this.releaseTimeout = releaseTimeout;
         claim = won.claim();
         token = won.token();
-        var ended = end.thenAccept(reason -> {
+        var unusedEnded = end.thenAccept(reason -> {
             onEnd.accept(reason);
             if (reason.isPresent()) {
                 scheduler.callbacks().execute(() -> lost.complete(this));
             }
         });
-        var abandoned = claim.lost.thenAccept(reason -> end.complete(Optional.of(reason)));
+        var unusedAbandoned = claim.lost.thenAccept(reason -> end.complete(Optional.of(reason)));
     }
 
     @Override
