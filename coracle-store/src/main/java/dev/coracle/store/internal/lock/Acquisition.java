@@ -126,7 +126,8 @@ final class Acquisition {
                 .then(
                         Op.put(claim.key, value).withLease(lease.id),
                         Op.get(queue).withContent(Op.Get.Content.COUNT));
-        var unusedPlaced = claim.place(txn, keeper.ttl()).whenComplete((result, failure) -> onPlaced(claim, result, failure));
+        var unusedPlaced =
+                claim.place(txn, keeper.ttl()).whenComplete((result, failure) -> onPlaced(claim, result, failure));
         var unusedLost = claim.lost.thenRun(() -> beginAgain(claim));
         if (outcome.isDone()) {
             withdrawUnlessWon();

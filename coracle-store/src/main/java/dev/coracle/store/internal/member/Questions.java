@@ -39,7 +39,7 @@ public final class Questions {
     private final AtomicInteger queued = new AtomicInteger();
 
     /** The answers that are still owed, so that {@link #close} can fail them. */
-    private final Set<CompletableFuture<Reply>> owed = Collections.synchronizedSet(new LinkedHashSet<>());
+    private final Set<Answer> owed = Collections.synchronizedSet(new LinkedHashSet<>());
 
     private volatile boolean closed;
 
@@ -151,7 +151,7 @@ public final class Questions {
                     MAX_QUEUED + " reads are queued on this member, which is the limit; try again"));
         }
         Answer answer = new Answer(deadlineNanos);
-        owed.add(answer.future);
+        owed.add(answer);
         var unused = answer.future.whenComplete((reply, failure) -> answer.forget());
         if (closed) {
             answer.future.completeExceptionally(Failures.stopped());
@@ -163,7 +163,7 @@ public final class Questions {
     void close() {
         closed = true;
         worker.close();
-        List.copyOf(owed).forEach(answer -> answer.completeExceptionally(Failures.stopped()));
+        List.copyOf(owed).forEach(answer -> answer.future.completeExceptionally(Failures.stopped()));
     }
 
     /** A reply in the making. */
@@ -205,7 +205,7 @@ public final class Questions {
         }
 
         void forget() {
-            owed.remove(future);
+            owed.remove(this);
             Waiters.Wait last = wait;
             if (last != null && future.isCancelled()) {
                 waiters.remove(last);
