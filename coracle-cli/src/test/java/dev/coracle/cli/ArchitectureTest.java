@@ -130,7 +130,8 @@ class ArchitectureTest {
     @Test
     void eachInternalPackageHasItsPlaceInTheOrderAndInTheDocs() throws IOException {
         String docs = Files.readString(Path.of(System.getProperty("coracle.root"), "ARCHITECTURE.md"));
-        for (PackageOrder order : List.of(PackageOrder.ofFramework(ROOT), PackageOrder.ofTransport(ROOT), PackageOrder.ofStore(ROOT))) {
+        for (PackageOrder order :
+                List.of(PackageOrder.ofFramework(ROOT), PackageOrder.ofTransport(ROOT), PackageOrder.ofStore(ROOT))) {
             assertThat(MAIN.stream().filter(order::isInternal).map(order::packageOf))
                     .hasSameElementsAs(order.packages());
             assertThat(docs)

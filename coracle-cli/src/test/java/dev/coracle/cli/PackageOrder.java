@@ -99,7 +99,9 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
         JavaClass origin = dependency.getOriginClass();
         JavaClass target = dependency.getTargetClass().getBaseComponentType();
         if (!isInternal(origin)) {
-            return !isInternal(target) || origin.getPackageName().equals(api) || friends.stream().anyMatch(origin.getPackageName()::startsWith);
+            return !isInternal(target)
+                    || origin.getPackageName().equals(api)
+                    || friends.stream().anyMatch(origin.getPackageName()::startsWith);
         }
         return isInternal(target) ? position(target) <= position(origin) : !isEntryPoint(target);
     }

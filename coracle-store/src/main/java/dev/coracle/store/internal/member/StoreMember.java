@@ -81,6 +81,7 @@ public final class StoreMember implements Cluster {
     }
 
     @Override
+    @SuppressWarnings("FutureReturnValueIgnored") // The inner future is composed.
     public CompletableFuture<Reply> ask(Request.Question question, Duration timeout) {
         return raft.read(Consistency.LINEARIZABLE, unused -> machine.queryAsync(question, timeout), timeout)
                 .thenCompose(this::offTheWorker);

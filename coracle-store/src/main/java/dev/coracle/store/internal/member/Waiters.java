@@ -22,7 +22,7 @@ final class Waiters {
 
     /** Hears, once, that a wait has ended. Called on the applier's or the timer's thread, so it only passes the news on. */
     interface Listener {
-        /** @param quietRevision the spans have had no event from the beginning of the wait up to this revision */
+        /** The spans have had no event from the beginning of the wait up to {@code quietRevision}. */
         void onEnd(State state, long quietRevision);
     }
 
