@@ -18,20 +18,20 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} knows no leader: it has stopped, is cut off, or a majority is down."
       - alert: CoracleMemberSilent
-        expr: max by (job, member) (coracle_peer_silent == 1)
+        expr: max by (job, raft_group, member) (coracle_peer_silent == 1)
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "Node {{ $labels.member }} of {{ $labels.job }} does not answer the leader. Start or replace it."
       - alert: CoracleNoSpareVoter
         # Clusters of one or two voters never have one.
-        expr: max by (job) (coracle_tolerated_failures == 0 and coracle_voters >= 3)
+        expr: max by (job, raft_group) (coracle_tolerated_failures == 0 and coracle_voters >= 3)
         for: 5m
         labels: {severity: critical}
         annotations:
           summary: "One more failure stops {{ $labels.job }}. Run `coracle cluster status`."
       - alert: CoracleMemberBehind
-        expr: max by (job, member) (coracle_follower_lag_entries > 10000)
+        expr: max by (job, raft_group, member) (coracle_follower_lag_entries > 10000)
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -43,7 +43,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} applies entries more than 30 s late. Read its log."
       - alert: CoracleFrequentElections
-        expr: max by (job) (increase(etcd_server_leader_changes_seen_total[15m]) > 4 and on (job, instance) coracle_version_info)
+        expr: max by (job, raft_group) (increase(etcd_server_leader_changes_seen_total[15m]) > 4 and on (job, instance) coracle_version_info)
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -74,7 +74,7 @@ groups:
         annotations:
           summary: "The certificate of {{ $labels.instance }}, or of its authority, has less than a week left."
       - alert: CoracleMixedVersions
-        expr: count by (job) (count by (job, framework_version, application_version) (coracle_version_info)) > 1
+        expr: count by (job, raft_group) (count by (job, raft_group, framework_version, application_version) (coracle_version_info)) > 1
         for: 6h
         labels: {severity: warning}
         annotations:
