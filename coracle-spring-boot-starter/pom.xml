@@ -13,12 +13,17 @@
     <spring-boot.version>3.5.16</spring-boot.version>
     <spring.version>6.2.19</spring.version>
     <micrometer.version>1.15.12</micrometer.version>
+    <spring-integration.version>6.5.10</spring-integration.version>
+    <shedlock.version>6.10.0</shedlock.version>
     <spring-boot-4.version>4.2.0</spring-boot-4.version>
     <spring-7.version>7.1.0</spring-7.version>
+    <spring-integration-7.version>7.2.0</spring-integration-7.version>
+    <shedlock-7.version>7.2.1</shedlock-7.version>
     <coracle.test.forks>1</coracle.test.forks>
   </properties>
   <dependencies>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle</artifactId></dependency>
+    <dependency><groupId>dev.coracle</groupId><artifactId>coracle-store</artifactId><optional>true</optional></dependency>
     <!-- Used where the application has Micrometer, in the version that it has. -->
     <dependency>
       <groupId>dev.coracle</groupId>
@@ -30,6 +35,9 @@
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-actuator-autoconfigure</artifactId><version>${spring-boot.version}</version><scope>provided</scope></dependency>
     <dependency><groupId>org.springframework</groupId><artifactId>spring-web</artifactId><version>${spring.version}</version><scope>provided</scope></dependency>
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><version>${micrometer.version}</version><scope>provided</scope></dependency>
+    <!-- Compiled against 6: a class that gives LockRegistry the type argument of 7 cannot be inspected under 6. -->
+    <dependency><groupId>org.springframework.integration</groupId><artifactId>spring-integration-core</artifactId><version>${spring-integration.version}</version><scope>provided</scope></dependency>
+    <dependency><groupId>net.javacrumbs.shedlock</groupId><artifactId>shedlock-core</artifactId><version>${shedlock.version}</version><scope>provided</scope></dependency>
     <!-- Where Spring Boot 4 has its health indicators. -->
     <dependency>
       <groupId>org.springframework.boot</groupId>
@@ -41,6 +49,7 @@
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-test</artifactId><version>${spring-boot.version}</version><scope>test</scope></dependency>
     <dependency><groupId>org.springframework</groupId><artifactId>spring-test</artifactId><version>${spring.version}</version><scope>test</scope></dependency>
     <dependency><groupId>org.springframework</groupId><artifactId>spring-webmvc</artifactId><version>${spring.version}</version><scope>test</scope></dependency>
+    <dependency><groupId>net.javacrumbs.shedlock</groupId><artifactId>shedlock-spring</artifactId><version>${shedlock.version}</version><scope>test</scope></dependency>
     <dependency><groupId>jakarta.servlet</groupId><artifactId>jakarta.servlet-api</artifactId><version>6.1.0</version><scope>test</scope></dependency>
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId><scope>test</scope></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>test</scope></dependency>
@@ -76,7 +85,10 @@
               <classpathDependencyExcludes combine.self="override">
                 <classpathDependencyExclude>org.springframework:*</classpathDependencyExclude>
                 <classpathDependencyExclude>org.springframework.boot:*</classpathDependencyExclude>
+                <classpathDependencyExclude>org.springframework.integration:*</classpathDependencyExclude>
                 <classpathDependencyExclude>io.micrometer:*</classpathDependencyExclude>
+                <classpathDependencyExclude>io.projectreactor:*</classpathDependencyExclude>
+                <classpathDependencyExclude>net.javacrumbs.shedlock:*</classpathDependencyExclude>
               </classpathDependencyExcludes>
               <additionalClasspathDependencies>
                 <additionalClasspathDependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-actuator-autoconfigure</artifactId><version>${spring-boot-4.version}</version></additionalClasspathDependency>
@@ -86,6 +98,8 @@
                 <additionalClasspathDependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-webmvc</artifactId><version>${spring-boot-4.version}</version></additionalClasspathDependency>
                 <additionalClasspathDependency><groupId>org.springframework</groupId><artifactId>spring-webmvc</artifactId><version>${spring-7.version}</version></additionalClasspathDependency>
                 <additionalClasspathDependency><groupId>org.springframework</groupId><artifactId>spring-test</artifactId><version>${spring-7.version}</version></additionalClasspathDependency>
+                <additionalClasspathDependency><groupId>org.springframework.integration</groupId><artifactId>spring-integration-core</artifactId><version>${spring-integration-7.version}</version></additionalClasspathDependency>
+                <additionalClasspathDependency><groupId>net.javacrumbs.shedlock</groupId><artifactId>shedlock-spring</artifactId><version>${shedlock-7.version}</version><exclusions><exclusion><groupId>org.springframework</groupId><artifactId>*</artifactId></exclusion><exclusion><groupId>org.slf4j</groupId><artifactId>*</artifactId></exclusion></exclusions></additionalClasspathDependency>
               </additionalClasspathDependencies>
             </configuration>
           </execution>

@@ -3,7 +3,9 @@ package dev.coracle.spring;
 import dev.coracle.StopReason;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.boot.availability.ApplicationAvailability;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.LivenessState;
 import org.springframework.context.ApplicationEventPublisher;
@@ -15,10 +17,19 @@ final class LivenessReporter
     private final CompletableFuture<StopReason> stopped;
     private final ApplicationEventPublisher events;
 
-    /** @param stopped null if the application's test has replaced the member by a mock */
+    /** @param stopped null if there is no member, or if the application's test has replaced it by a mock */
     LivenessReporter(@Nullable CompletableFuture<StopReason> stopped, ApplicationEventPublisher events) {
         this.stopped = stopped == null ? new CompletableFuture<>() : stopped;
         this.events = events;
+    }
+
+    /** Listeners are called in the order of their creation, and the reporter must correct the availability's state. */
+    static LivenessReporter after(
+            ObjectProvider<ApplicationAvailability> availability,
+            @Nullable CompletableFuture<StopReason> stopped,
+            ApplicationEventPublisher events) {
+        var unused = availability.getIfUnique();
+        return new LivenessReporter(stopped, events);
     }
 
     @Override

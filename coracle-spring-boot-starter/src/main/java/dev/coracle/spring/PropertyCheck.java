@@ -49,11 +49,11 @@ final class PropertyCheck {
      *
      * @param isCustomized whether the application configures the builder, perhaps from its own properties under the prefix
      */
-    static void run(RaftProperties properties, Environment environment, boolean isCustomized) {
+    static void run(Group group, RaftProperties properties, Environment environment, boolean isCustomized) {
         try {
             Binder.get(environment)
                     .bind(
-                            RaftProperties.PREFIX,
+                            group.prefix(),
                             Bindable.of(RaftProperties.class),
                             new NoUnboundElementsBindHandler(BindHandler.DEFAULT, new UnboundElementsSourceFilter()));
         } catch (BindException e) {
@@ -61,7 +61,9 @@ final class PropertyCheck {
             // converters.
             if (e.getCause() instanceof UnboundConfigurationPropertiesException unbound) {
                 List<Critical> settings = isCustomized ? List.of() : critical(properties);
-                unbound.getUnboundProperties().forEach(property -> checkUnknown(property, settings));
+                unbound.getUnboundProperties().stream()
+                        .filter(property -> !isBoundElsewhere(group, property.getName()))
+                        .forEach(property -> checkUnknown(group, property, settings));
             }
         }
         Path directory = properties.dataDirectory();
@@ -69,10 +71,17 @@ final class PropertyCheck {
                 && !properties.inMemory()
                 && !Files.isDirectory(directory)
                 && MANGLED.matcher(directory.toString()).find()) {
-            throw new IllegalArgumentException(RaftProperties.nameOf("dataDirectory") + ": \"" + directory
+            throw new IllegalArgumentException(group.nameOf("dataDirectory") + ": \"" + directory
                     + "\" has a ~, a variable, quotes, or invisible or wrongly decoded characters; correct the path, or create"
                     + " the directory if that is its name");
         }
+    }
+
+    private static boolean isBoundElsewhere(Group group, ConfigurationPropertyName name) {
+        return switch (group) {
+            case APPLICATION -> StoreRequested.isSetting(name);
+            case STORE -> name.equals(ConfigurationPropertyName.of(group.nameOf("leaseTtl")));
+        };
     }
 
     private static List<Critical> critical(RaftProperties given) {
@@ -86,18 +95,19 @@ final class PropertyCheck {
                 new Critical("clusterName", given.clusterName() != null, ""),
                 new Critical("dialect", given.dialect() != null, ""),
                 new Critical("requireData", given.requireData(), ""),
-                new Critical("ssl", given.ssl() != null && given.ssl().bundle() != null, "(ssl|tls).*"),
+                new Critical("ssl", given.sslBundle() != null, "(ssl|tls).*"),
                 new Critical("certificateRoles", given.certificateRoles(), "certroles"));
     }
 
     /** Applications may keep their own properties under the prefix, so only one that resembles a missing setting is refused. */
-    private static void checkUnknown(ConfigurationProperty property, List<Critical> settings) {
-        String name = property.getName().getElement(1, ConfigurationPropertyName.Form.UNIFORM);
+    private static void checkUnknown(Group group, ConfigurationProperty property, List<Critical> settings) {
+        int depth = ConfigurationPropertyName.of(group.prefix()).getNumberOfElements();
+        String name = property.getName().getElement(depth, ConfigurationPropertyName.Form.UNIFORM);
         String text = property.getName() + " (" + property.getOrigin() + "): is not a setting of Coracle";
         for (Critical critical : settings) {
             if (!critical.isSet() && critical.resembles(name)) {
                 throw new IllegalArgumentException(
-                        text + "; correct or remove it, see " + RaftProperties.nameOf(critical.setting()));
+                        text + "; correct or remove it, see " + group.nameOf(critical.setting()));
             }
         }
         LogFactory.getLog(PropertyCheck.class).warn(text);

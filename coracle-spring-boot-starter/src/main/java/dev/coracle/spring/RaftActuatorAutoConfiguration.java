@@ -5,7 +5,9 @@ import dev.coracle.metrics.MemberObserver;
 import dev.coracle.metrics.RaftMetrics;
 import dev.coracle.metrics.StatusPage;
 import dev.coracle.node.StorageObserver;
+import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.binder.MeterBinder;
+import java.util.Locale;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
 import org.springframework.boot.actuate.autoconfigure.health.ConditionalOnEnabledHealthIndicator;
@@ -37,9 +39,7 @@ class RaftActuatorAutoConfiguration {
             Raft<?, ?, ?> raft,
             ApplicationEventPublisher events,
             ObjectProvider<ApplicationAvailability> availability) {
-        // Listeners are called in the order of their creation, and the reporter must correct this one's state.
-        var unused = availability.getIfUnique();
-        return new LivenessReporter(raft.stopped(), events);
+        return LivenessReporter.after(availability, raft.stopped(), events);
     }
 
     /** The status page, once the application exposes it. */
@@ -68,12 +68,13 @@ class RaftActuatorAutoConfiguration {
         @Bean
         @ConditionalOnMissingBean(name = "coracleHealthIndicator")
         HealthIndicator coracleHealthIndicator(Raft<?, ?, ?> raft) {
-            return () -> {
-                MemberHealth health = MemberHealth.of(raft);
-                return (health.isUp() ? Health.up() : Health.down())
-                        .withDetails(health.details())
-                        .build();
-            };
+            return () -> convert(MemberHealth.of(raft));
+        }
+
+        static Health convert(MemberHealth health) {
+            return (health.isUp() ? Health.up() : Health.down())
+                    .withDetails(health.details())
+                    .build();
         }
     }
 
@@ -85,14 +86,15 @@ class RaftActuatorAutoConfiguration {
         @Bean
         @ConditionalOnMissingBean(name = "coracleHealthIndicator")
         org.springframework.boot.health.contributor.HealthIndicator coracleHealthIndicator(Raft<?, ?, ?> raft) {
-            return () -> {
-                MemberHealth health = MemberHealth.of(raft);
-                return (health.isUp()
-                                ? org.springframework.boot.health.contributor.Health.up()
-                                : org.springframework.boot.health.contributor.Health.down())
-                        .withDetails(health.details())
-                        .build();
-            };
+            return () -> convert(MemberHealth.of(raft));
+        }
+
+        static org.springframework.boot.health.contributor.Health convert(MemberHealth health) {
+            return (health.isUp()
+                            ? org.springframework.boot.health.contributor.Health.up()
+                            : org.springframework.boot.health.contributor.Health.down())
+                    .withDetails(health.details())
+                    .build();
         }
     }
 
@@ -110,8 +112,16 @@ class RaftActuatorAutoConfiguration {
         }
 
         @Bean
-        RaftMetrics coracleMetrics(Raft<?, ?, ?> raft, MemberObserver coracleMemberObserver) {
-            return new RaftMetrics(raft, coracleMemberObserver);
+        RaftMetrics coracleMetrics(
+                Raft<?, ?, ?> raft, MemberObserver coracleMemberObserver, ObjectProvider<StoreMember> store) {
+            // Prometheus needs the same tag keys on all meters of a name.
+            boolean hasTwoGroups = store.stream().anyMatch(member -> member.raft() != null);
+            return new RaftMetrics(
+                    raft, coracleMemberObserver, hasTwoGroups ? tagsOf(Group.APPLICATION) : Tags.empty());
+        }
+
+        static Tags tagsOf(Group group) {
+            return Tags.of("raft.group", group.name().toLowerCase(Locale.ROOT));
         }
     }
 }

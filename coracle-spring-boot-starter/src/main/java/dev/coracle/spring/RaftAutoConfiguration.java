@@ -5,7 +5,6 @@ import dev.coracle.RaftBuilder;
 import dev.coracle.RaftListener;
 import dev.coracle.StartException;
 import dev.coracle.StateMachine;
-import dev.coracle.TlsManagers;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.StorageObserver;
 import org.springframework.beans.factory.ObjectProvider;
@@ -53,15 +52,15 @@ public class RaftAutoConfiguration {
             ObjectProvider<RaftCustomizer<?, ?, ?>> customizers) {
         try {
             PropertyCheck.run(
-                    properties, environment, customizers.stream().findAny().isPresent());
+                    Group.APPLICATION,
+                    properties,
+                    environment,
+                    customizers.stream().findAny().isPresent());
             Codecs codecs = new Codecs(beans, machine);
             RaftBuilder<Object, Object, StateMachine<Object, Object>> builder =
                     Raft.builder((StateMachine<Object, Object>) machine, codecs.commands(), codecs.results());
-            properties.applyTo(builder);
-            if (properties.ssl() != null && properties.ssl().bundle() != null) {
-                TlsManagers tls = Tls.of(properties.ssl().bundle(), bundles.getObject());
-                builder.tls(tls.server(), tls.channel());
-            }
+            properties.applyTo(builder, Group.APPLICATION);
+            Tls.secure(builder, Group.APPLICATION, properties, bundles::getObject);
             CommandVersions<Object> versions = codecs.versions().getIfAvailable();
             if (versions != null) {
                 builder.commandVersion(versions::neededBy);
@@ -76,7 +75,7 @@ public class RaftAutoConfiguration {
                             .customize(builder));
             return builder.start();
         } catch (IllegalArgumentException | StartException | StorageException e) {
-            throw new MemberNotStartedException(e);
+            throw new MemberNotStartedException("the Raft member", e);
         }
     }
 }

@@ -35,7 +35,7 @@ class RaftClientAutoConfiguration implements DisposableBean {
         @Override
         public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
             return Binder.get(context.getEnvironment())
-                    .bind(RaftProperties.Client.ADDRESSES, String[].class)
+                    .bind(Group.APPLICATION.nameOf(RaftProperties.Client.ADDRESSES), String[].class)
                     .isBound();
         }
     }
@@ -49,13 +49,10 @@ class RaftClientAutoConfiguration implements DisposableBean {
         Codecs codecs = new Codecs(
                 beans, type, target.toString(), "declare it with type arguments, such as RaftClient<Long, Long>");
         RaftClient.Builder<Object, Object> builder = RaftClient.builder(codecs.commands(), codecs.plainResults());
-        properties.applyTo(builder);
+        properties.applyTo(builder, Group.APPLICATION);
         codecs.versions().ifAvailable(versions -> builder.commandVersion(versions::neededBy));
         return clients.computeIfAbsent(type.toString(), key -> {
-            if (properties.ssl() != null && properties.ssl().bundle() != null) {
-                builder.tls(Tls.of(properties.ssl().bundle(), beans.getBean(SslBundles.class))
-                        .channel());
-            }
+            Tls.secure(builder, Group.APPLICATION, properties, () -> beans.getBean(SslBundles.class));
             return builder.open();
         });
     }

@@ -7,7 +7,6 @@ import dev.coracle.codec.Dialect;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -18,19 +17,18 @@ import org.springframework.util.unit.DataSize;
 /**
  * The settings of a member that fit into a file. What is not given keeps the default of {@link RaftBuilder}.
  *
- * @param enabled Whether the application runs a member.
+ * @param enabled Whether the application takes part in this group.
  * @param raftAddress Address to listen on for the other members, host:port.
  * @param advertiseAddress Address that the other members use, if it is not the one to listen on.
  * @param dataDirectory Where the member keeps its log, its snapshots and its identity.
  * @param inMemory Whether the member keeps everything in memory instead, and loses it when it stops. Overrides
- *     coracle.data-directory and coracle.require-data.
+ *     data-directory and require-data.
  * @param members First members of a new cluster, the same on each of them: their addresses by their ids.
- * @param id Which of coracle.members this one is, if its address does not tell.
- * @param join Addresses of members whose cluster this one joins if it has no data. Overrides coracle.members and its
- *     coracle.id.
+ * @param id Which of the members this one is, if its address does not tell.
+ * @param join Addresses of members whose cluster this one joins if it has no data. Overrides members and id.
  * @param bootstrap Addresses to ask for a cluster to join before a member without data begins a new one.
- * @param replaces With coracle.join: id of a lost member whose place the new one takes.
- * @param learner With coracle.join: whether the new member gets the log and answers reads, but does not vote.
+ * @param replaces With join: id of a lost member whose place the new one takes.
+ * @param learner With join: whether the new member gets the log and answers reads, but does not vote.
  * @param requireData Whether to refuse an empty data directory, which a volume that is not mounted looks like.
  * @param ignoreCluster Releases a founder that stopped because another cluster called it: the id that the error names.
  * @param clusterName Name of the cluster, the same on all members. Default "default".
@@ -108,7 +106,9 @@ record RaftProperties(
      *
      * @param bundle Name of an SSL bundle with the member's certificate and the authority that signs those of all members.
      */
-    record Ssl(@Nullable String bundle) {}
+    record Ssl(@Nullable String bundle) {
+        static final String BUNDLE = "ssl.bundle";
+    }
 
     /**
      * A client for an application that is not a member.
@@ -116,12 +116,20 @@ record RaftProperties(
      * @param addresses Addresses of members, host:port. One that answers is enough.
      */
     record Client(@Nullable List<String> addresses) {
-        static final String ADDRESSES = PREFIX + ".client.addresses";
+        static final String ADDRESSES = "client.addresses";
     }
 
-    /** The name of the property for a setting of {@link RaftBuilder}. */
-    static String nameOf(String setting) {
-        return PREFIX + '.' + setting.replaceAll("([A-Z])", "-$1").toLowerCase(Locale.ROOT);
+    boolean hasClient() {
+        return !clientAddresses().isEmpty();
+    }
+
+    private List<String> clientAddresses() {
+        return client == null || client.addresses() == null ? List.of() : client.addresses();
+    }
+
+    @Nullable
+    String sslBundle() {
+        return ssl == null ? null : ssl.bundle();
     }
 
     /**
@@ -129,8 +137,8 @@ record RaftProperties(
      *
      * @throws IllegalArgumentException if a value breaks a rule, naming the property, the value and the rule
      */
-    void applyTo(RaftBuilder<?, ?, ?> builder) {
-        builder.settingNames(RaftProperties::nameOf)
+    void applyTo(RaftBuilder<?, ?, ?> builder, Group group) {
+        builder.settingNames(group::nameOf)
                 .learner(learner)
                 .requireData(requireData && !inMemory)
                 .daemonThreads(daemonThreads)
@@ -143,7 +151,7 @@ record RaftProperties(
         } else {
             set(dataDirectory, builder::dataDirectory);
         }
-        applyMode(builder);
+        applyMode(builder, group);
         set(replaces, builder::replaces);
         set(ignoreCluster, builder::ignoreCluster);
         set(applicationVersion, builder::applicationVersion);
@@ -162,8 +170,8 @@ record RaftProperties(
         set(catchUpEntries, builder::catchUpEntries);
         set(maxSnapshotTransfers, builder::maxSnapshotTransfers);
         set(snapshotBytesPerSecond, size -> builder.snapshotBytesPerSecond(size.toBytes()));
-        set(segmentBytes, size -> builder.segmentBytes(toInt("segmentBytes", size)));
-        set(maxEntryBytes, size -> builder.maxEntryBytes(toInt("maxEntryBytes", size)));
+        set(segmentBytes, size -> builder.segmentBytes(toInt(group.nameOf("segmentBytes"), size)));
+        set(maxEntryBytes, size -> builder.maxEntryBytes(toInt(group.nameOf("maxEntryBytes"), size)));
         set(maxPendingBytes, size -> builder.maxPendingBytes(size.toBytes()));
     }
 
@@ -172,30 +180,28 @@ record RaftProperties(
      *
      * @throws IllegalArgumentException if a value breaks a rule, naming the property, the value and the rule
      */
-    void applyTo(RaftClient.Builder<?, ?> builder) {
-        if (client == null || client.addresses() == null || client.addresses().isEmpty()) {
-            throw new IllegalArgumentException(Client.ADDRESSES + ": give the address of at least one member");
+    void applyTo(RaftClient.Builder<?, ?> builder, Group group) {
+        if (!hasClient()) {
+            throw new IllegalArgumentException(
+                    group.nameOf(Client.ADDRESSES) + ": give the address of at least one member");
         }
-        Integer entryBytes = maxEntryBytes == null ? null : toInt("maxEntryBytes", maxEntryBytes);
+        Integer entryBytes = maxEntryBytes == null ? null : toInt(group.nameOf("maxEntryBytes"), maxEntryBytes);
         try {
-            builder.addresses(client.addresses());
+            builder.addresses(clientAddresses());
             set(clusterName, builder::clusterName);
             set(requestTimeout, builder::requestTimeout);
             set(entryBytes, builder::maxEntryBytes);
             set(maxPendingBytes, size -> builder.maxPendingBytes(size.toBytes()));
         } catch (IllegalArgumentException e) {
-            // The builder's errors begin with the name of its method.
-            String[] parts = String.valueOf(e.getMessage()).split(":", 2);
-            String property = parts[0].equals("addresses") ? Client.ADDRESSES : nameOf(parts[0]);
-            throw new IllegalArgumentException(property + ":" + parts[1], e);
+            throw group.renamed(e);
         }
     }
 
-    private void applyMode(RaftBuilder<?, ?, ?> builder) {
+    private void applyMode(RaftBuilder<?, ?, ?> builder, Group group) {
         if (bootstrap != null && (members != null || join != null)) {
             throw new IllegalArgumentException(
-                    nameOf("bootstrap") + ": " + bootstrap + " must not be given with " + nameOf("members") + " or "
-                            + nameOf("join") + ", which also say how a member without data begins");
+                    group.nameOf("bootstrap") + ": " + bootstrap + " must not be given with " + group.nameOf("members")
+                            + " or " + group.nameOf("join") + ", which also say how a member without data begins");
         }
         // Spring cannot unset a map, so an emptied instance and a test both inherit the members of the shared file.
         boolean isTestOnAnyPort =
@@ -214,15 +220,15 @@ record RaftProperties(
         }
     }
 
-    private static <T> void set(@Nullable T value, Consumer<T> setting) {
+    static <T> void set(@Nullable T value, Consumer<T> setting) {
         if (value != null) {
             setting.accept(value);
         }
     }
 
-    private static int toInt(String setting, DataSize size) {
+    private static int toInt(String property, DataSize size) {
         if (size.toBytes() != (int) size.toBytes()) {
-            throw new IllegalArgumentException(nameOf(setting) + ": " + size + " must be less than 2GB");
+            throw new IllegalArgumentException(property + ": " + size + " must be less than 2GB");
         }
         return (int) size.toBytes();
     }

@@ -2,19 +2,34 @@ package dev.coracle.spring;
 
 import dev.coracle.Proposer;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.AnyNestedCondition;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Conditional;
 import org.springframework.http.ProblemDetail;
 import org.springframework.web.bind.annotation.ControllerAdvice;
 
 /** Answers the web requests whose commands or queries fail. */
-@AutoConfiguration(after = {RaftAutoConfiguration.class, RaftClientAutoConfiguration.class})
+@AutoConfiguration(
+        after = {RaftAutoConfiguration.class, RaftClientAutoConfiguration.class, StoreAutoConfiguration.class})
 @ConditionalOnWebApplication
 @ConditionalOnClass({ControllerAdvice.class, ProblemDetail.class})
-@ConditionalOnBean(Proposer.class)
+@Conditional(RaftWebAutoConfiguration.UsesACluster.class)
 class RaftWebAutoConfiguration {
+    static final class UsesACluster extends AnyNestedCondition {
+        UsesACluster() {
+            super(ConfigurationPhase.REGISTER_BEAN);
+        }
+
+        @ConditionalOnBean(Proposer.class)
+        static final class HasProposer {}
+
+        @ConditionalOnBean(type = StoreRequested.STORE_CLASS)
+        static final class HasStore {}
+    }
+
     @Bean
     RaftExceptionAdvice coracleExceptionAdvice() {
         return new RaftExceptionAdvice();

@@ -1,6 +1,8 @@
 package dev.coracle.spring;
 
+import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.context.properties.bind.Bindable;
@@ -9,7 +11,7 @@ import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.MapPropertySource;
 
 /**
- * Adds the member to the readiness probe, unless the application configures that group itself. It uses properties because
+ * Adds the members to the readiness probe, unless the application configures that group itself. It uses properties because
  * they are the same in Spring Boot 3 and 4, and the classes are not.
  */
 final class ReadinessGroup implements BeanFactoryPostProcessor {
@@ -19,8 +21,11 @@ final class ReadinessGroup implements BeanFactoryPostProcessor {
     public void postProcessBeanFactory(ConfigurableListableBeanFactory beans) {
         ConfigurableEnvironment environment = beans.getBean(ConfigurableEnvironment.class);
         // A group that names a missing indicator fails the start.
+        List<String> indicators = Stream.of("coracle", "coracleStore")
+                .filter(name -> beans.containsBean(name + "HealthIndicator"))
+                .toList();
         if (!beans.containsBean("readinessStateHealthIndicator")
-                || !beans.containsBean("coracleHealthIndicator")
+                || indicators.isEmpty()
                 || Binder.get(environment)
                         .bind(GROUP, Bindable.mapOf(String.class, Object.class))
                         .isBound()) {
@@ -28,12 +33,18 @@ final class ReadinessGroup implements BeanFactoryPostProcessor {
         }
         // Unlike the built-in probe, a configured group would inherit the endpoint's details and statuses.
         Map<String, Object> group = Map.of(
-                GROUP + ".include", "readinessState,coracle",
-                GROUP + ".show-components", "never",
-                GROUP + ".show-details", "never",
-                GROUP + ".status.order", "down,out-of-service,up,unknown",
-                GROUP + ".status.http-mapping.down", 503,
-                GROUP + ".status.http-mapping.out-of-service", 503);
+                GROUP + ".include",
+                "readinessState," + String.join(",", indicators),
+                GROUP + ".show-components",
+                "never",
+                GROUP + ".show-details",
+                "never",
+                GROUP + ".status.order",
+                "down,out-of-service,up,unknown",
+                GROUP + ".status.http-mapping.down",
+                503,
+                GROUP + ".status.http-mapping.out-of-service",
+                503);
         environment.getPropertySources().addLast(new MapPropertySource("coracleReadiness", group));
     }
 }

@@ -1,7 +1,10 @@
 package dev.coracle.spring;
 
+import dev.coracle.RaftBuilder;
+import dev.coracle.RaftClient;
 import dev.coracle.TlsManagers;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.slf4j.LoggerFactory;
 import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.SslBundles;
@@ -12,20 +15,37 @@ import org.springframework.util.ClassUtils;
 final class Tls {
     private Tls() {}
 
+    /** Gives a member the bundle that its properties name, if they name one. */
+    static void secure(
+            RaftBuilder<?, ?, ?> member, Group group, RaftProperties properties, Supplier<SslBundles> bundles) {
+        RaftProperties.set(properties.sslBundle(), name -> {
+            TlsManagers tls = of(group, name, bundles.get());
+            member.tls(tls.server(), tls.channel());
+        });
+    }
+
+    /** The same for a client. */
+    static void secure(
+            RaftClient.Builder<?, ?> client, Group group, RaftProperties properties, Supplier<SslBundles> bundles) {
+        RaftProperties.set(
+                properties.sslBundle(),
+                name -> client.tls(of(group, name, bundles.get()).channel()));
+    }
+
     /**
      * The managers of a bundle, which follow its updates.
      *
      * @throws IllegalArgumentException if the bundle lacks a part. Without a trust store of its own it would let in everybody
      *     with a certificate of one of the authorities that the JVM trusts.
      */
-    static TlsManagers of(String name, SslBundles bundles) {
-        SslManagerBundle first = managers(name, bundles.getBundle(name));
+    private static TlsManagers of(Group group, String name, SslBundles bundles) {
+        SslManagerBundle first = managers(group, name, bundles.getBundle(name));
         TlsManagers tls = TlsManagers.of(first.getKeyManagers(), first.getTrustManagers());
         // Bundles never change before Spring Boot 3.2.
         if (ClassUtils.hasMethod(SslBundles.class, "addBundleUpdateHandler", String.class, Consumer.class)) {
             bundles.addBundleUpdateHandler(name, bundle -> {
                 try {
-                    SslManagerBundle next = managers(name, bundle);
+                    SslManagerBundle next = managers(group, name, bundle);
                     tls.update(next.getKeyManagers(), next.getTrustManagers());
                 } catch (IllegalArgumentException | IllegalStateException e) {
                     // Throwing would keep the update from the bundle's other users.
@@ -40,11 +60,11 @@ final class Tls {
         return tls;
     }
 
-    private static SslManagerBundle managers(String name, SslBundle bundle) {
+    private static SslManagerBundle managers(Group group, String name, SslBundle bundle) {
         if (bundle.getStores().getKeyStore() == null || bundle.getStores().getTrustStore() == null) {
-            throw new IllegalArgumentException(
-                    "coracle.ssl.bundle: " + name + " must have a key store, with the certificate"
-                            + " of this application, and a trust store, with the authority that signs those of all members");
+            throw new IllegalArgumentException(group.nameOf(RaftProperties.Ssl.BUNDLE) + ": " + name
+                    + " must have a key store, with the certificate"
+                    + " of this application, and a trust store, with the authority that signs those of all members");
         }
         return bundle.getManagers();
     }

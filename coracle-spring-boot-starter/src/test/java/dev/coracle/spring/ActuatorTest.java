@@ -3,6 +3,8 @@ package dev.coracle.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.Raft;
+import dev.coracle.store.Store;
+import io.micrometer.core.instrument.MeterRegistry;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -70,6 +72,42 @@ class ActuatorTest {
                     // As at the end of a start during which the member failed.
                     AvailabilityChangeEvent.publish(context, LivenessState.CORRECT);
                     assertThat(get(web, "/health/liveness").getStatus()).isEqualTo(503);
+                });
+    }
+
+    @Test
+    void aStoreBesideTheStateMachineHasItsOwnHealthAndMetrics() {
+        member.withUserConfiguration(Application.class)
+                .withPropertyValues(StoreAutoConfigurationTest.MEMBER)
+                .withPropertyValues("coracle.tick-interval=20ms", "management.endpoint.health.probes.enabled=true")
+                .run(context -> {
+                    MockMvc web = MockMvcBuilders.webAppContextSetup(context).build();
+                    Store store = context.getBean(Store.class);
+                    assertThat(context.getBean(RaftAutoConfigurationTest.Caller.class)
+                                    .add(1))
+                            .isEqualTo(1);
+                    assertThat(store.counter("a").add(2)).isEqualTo(2);
+                    // A batch is timed after its answers, so only the first one is sure to be counted.
+                    assertThat(store.counter("a").add(3)).isEqualTo(5);
+
+                    MeterRegistry registry = context.getBean(MeterRegistry.class);
+                    assertThat(registry.get("coracle.store.keys").gauge().value())
+                            .isEqualTo(1);
+                    assertThat(registry.get("etcd.server.is.leader").gauges())
+                            .extracting(gauge -> gauge.getId().getTag("raft.group"))
+                            .containsExactlyInAnyOrder("application", "store");
+                    assertThat(registry.get("coracle.apply.duration")
+                                    .tag("raft.group", "store")
+                                    .timer()
+                                    .count())
+                            .isPositive();
+
+                    AvailabilityChangeEvent.publish(context, ReadinessState.ACCEPTING_TRAFFIC);
+                    assertThat(context.getEnvironment().getProperty(READINESS))
+                            .isEqualTo("readinessState,coracle,coracleStore");
+                    assertThat(get(web, "/health/readiness").getStatus()).isEqualTo(200);
+                    store.close();
+                    assertThat(get(web, "/health/readiness").getStatus()).isEqualTo(503);
                 });
     }
 

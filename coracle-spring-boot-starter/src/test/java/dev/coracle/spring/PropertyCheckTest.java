@@ -17,8 +17,8 @@ class PropertyCheckTest {
     private void check(String... values) {
         TestPropertyValues.of(values).and("coracle.raft-address=127.0.0.1:8").applyTo(environment);
         RaftProperties properties = Binder.get(environment).bindOrCreate("coracle", RaftProperties.class);
-        PropertyCheck.run(properties, environment, false);
-        properties.applyTo(Raft.builder(new Sum(), Codec.int64(), Codec.int64()));
+        PropertyCheck.run(Group.APPLICATION, properties, environment, false);
+        properties.applyTo(Raft.builder(new Sum(), Codec.int64(), Codec.int64()), Group.APPLICATION);
     }
 
     @ParameterizedTest

@@ -451,7 +451,7 @@ class RaftAutoConfigurationTest {
         });
     }
 
-    private static Path keyStore(Path folder, String name) throws Exception {
+    static Path keyStore(Path folder, String name) throws Exception {
         // A certificate that signs itself is an authority, too.
         Path keys = folder.resolve(name + ".p12");
         String options = " -genkeypair -alias member -keyalg EC -validity 2 -dname CN=" + name
@@ -466,7 +466,7 @@ class RaftAutoConfigurationTest {
     }
 
     /** The name in the certificate of the member at an address. */
-    private static String principal(SslBundle bundle, String address) throws Exception {
+    static String principal(SslBundle bundle, String address) throws Exception {
         String[] hostAndPort = address.split(":");
         try (SSLSocket socket = (SSLSocket) bundle.createSslContext()
                 .getSocketFactory()

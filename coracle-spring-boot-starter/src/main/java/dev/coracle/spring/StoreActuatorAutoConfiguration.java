@@ -1,0 +1,95 @@
+package dev.coracle.spring;
+
+import dev.coracle.Raft;
+import dev.coracle.metrics.MemberObserver;
+import dev.coracle.metrics.RaftMetrics;
+import dev.coracle.metrics.StoreMetrics;
+import dev.coracle.store.Store;
+import io.micrometer.core.instrument.binder.MeterBinder;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.actuate.autoconfigure.health.ConditionalOnEnabledHealthIndicator;
+import org.springframework.boot.actuate.health.HealthIndicator;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
+import org.springframework.boot.availability.ApplicationAvailability;
+import org.springframework.context.ApplicationEventPublisher;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+
+/** Adds health, probes and metrics for a store, where the application has the libraries for that. */
+@AutoConfiguration(after = {StoreAutoConfiguration.class, RaftActuatorAutoConfiguration.class})
+@ConditionalOnClass(Store.class)
+@ConditionalOnSingleCandidate(Store.class)
+class StoreActuatorAutoConfiguration {
+    private static final String INDICATOR = "coracle-store";
+    private static final String INDICATOR_BEAN = "coracleStoreHealthIndicator";
+
+    @Bean
+    @ConditionalOnMissingBean
+    static ReadinessGroup coracleStoreReadinessGroup() {
+        return new ReadinessGroup();
+    }
+
+    @Bean
+    StoreMember coracleStoreMember(Store store) {
+        return new StoreMember(store.member().orElse(null));
+    }
+
+    @Bean
+    LivenessReporter coracleStoreLiveness(
+            Store store, ApplicationEventPublisher events, ObjectProvider<ApplicationAvailability> availability) {
+        return LivenessReporter.after(
+                availability, store.member().map(Raft::stopped).orElse(null), events);
+    }
+
+    /** Health for Spring Boot 3. */
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(HealthIndicator.class)
+    @ConditionalOnEnabledHealthIndicator(INDICATOR)
+    static class Boot3Health {
+        @Bean(INDICATOR_BEAN)
+        @ConditionalOnMissingBean(name = INDICATOR_BEAN)
+        HealthIndicator indicator(StoreMember member) {
+            return () -> RaftActuatorAutoConfiguration.Boot3Health.convert(member.health());
+        }
+    }
+
+    /** Health for Spring Boot 4. */
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(org.springframework.boot.health.contributor.HealthIndicator.class)
+    @org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator(INDICATOR)
+    static class Boot4Health {
+        @Bean(INDICATOR_BEAN)
+        @ConditionalOnMissingBean(name = INDICATOR_BEAN)
+        org.springframework.boot.health.contributor.HealthIndicator indicator(StoreMember member) {
+            return () -> RaftActuatorAutoConfiguration.Boot4Health.convert(member.health());
+        }
+    }
+
+    /** Metrics of the store and of its member, which Spring Boot binds to the registry of the application. */
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(MeterBinder.class)
+    static class Metrics {
+        @Bean
+        StoreObserver coracleStoreObserver() {
+            return new StoreObserver(new MemberObserver());
+        }
+
+        @Bean
+        @ConditionalOnMissingBean
+        StoreMetrics coracleStoreMetrics(Store store) {
+            return new StoreMetrics(store);
+        }
+
+        @Bean
+        MeterBinder coracleStoreMemberMetrics(StoreMember member, StoreObserver observer) {
+            Raft<?, ?, ?> raft = member.raft();
+            return raft == null
+                    ? registry -> {}
+                    : new RaftMetrics(
+                            raft, observer.observer(), RaftActuatorAutoConfiguration.Metrics.tagsOf(Group.STORE));
+        }
+    }
+}

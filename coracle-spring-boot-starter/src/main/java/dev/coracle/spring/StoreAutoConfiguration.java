@@ -1,0 +1,87 @@
+package dev.coracle.spring;
+
+import dev.coracle.StartException;
+import dev.coracle.node.StorageException;
+import dev.coracle.store.Store;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClass;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.ssl.SslBundles;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Conditional;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.Environment;
+
+/**
+ * Provides a {@code Store} from the properties below {@code coracle.store}: a member, or with {@code client.addresses} a
+ * connection to members. It opens before the beans that use it, and closes after them.
+ *
+ * <p>A store's member is no bean, and takes none of the beans that configure the application's own member.
+ */
+@AutoConfiguration
+@Conditional(StoreRequested.class)
+public class StoreAutoConfiguration {
+    private static final String SUBJECT = "the store";
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(Store.class)
+    @ConditionalOnMissingBean(Store.class)
+    @EnableConfigurationProperties({StoreProperties.class, StoreProperties.Shared.class})
+    static class FromProperties {
+        // Members must run although nobody has used them yet.
+        @Bean
+        @Lazy(false)
+        Store coracleStore(
+                StoreProperties own,
+                StoreProperties.Shared shared,
+                ObjectProvider<RaftProperties> application,
+                Environment environment,
+                ObjectProvider<SslBundles> bundles,
+                ObjectProvider<StoreObserver> observer) {
+            RaftProperties properties = shared.store();
+            try {
+                PropertyCheck.run(Group.STORE, properties, environment, false);
+                StoreCheck.run(properties, application.getIfAvailable());
+                Store.Builder builder = Store.builder();
+                RaftProperties.set(own.leaseTtl(), builder::leaseTtl);
+                RaftProperties.set(properties.requestTimeout(), builder::requestTimeout);
+                if (properties.hasClient()) {
+                    return builder.connect(client -> {
+                        properties.applyTo(client, Group.STORE);
+                        Tls.secure(client, Group.STORE, properties, bundles::getObject);
+                    });
+                }
+                return builder.start(member -> {
+                    properties.applyTo(member, Group.STORE);
+                    Tls.secure(member, Group.STORE, properties, bundles::getObject);
+                    observer.ifAvailable(present -> present.observe(member));
+                });
+            } catch (IllegalArgumentException e) {
+                throw new MemberNotStartedException(SUBJECT, Group.STORE.renamed(e));
+            } catch (StartException | StorageException e) {
+                throw new MemberNotStartedException(SUBJECT, e);
+            }
+        }
+    }
+
+    /** Otherwise an instance that is meant to be a member would run without being one. */
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnMissingClass(StoreRequested.STORE_CLASS)
+    static class WithoutTheModule {
+        @Bean
+        static BeanFactoryPostProcessor coracleStoreIsMissing() {
+            return beans -> {
+                throw new MemberNotStartedException(
+                        SUBJECT,
+                        new IllegalStateException(StoreProperties.PREFIX
+                                + ": has an address, but the class path lacks the store; add the dependency"
+                                + " dev.coracle:coracle-store, or set " + Group.STORE.nameOf("enabled") + "=false"));
+            };
+        }
+    }
+}

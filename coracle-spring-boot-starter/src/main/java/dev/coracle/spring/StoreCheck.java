@@ -1,0 +1,89 @@
+package dev.coracle.spring;
+
+import dev.coracle.codec.Dialect;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+
+/** Refuses properties of a store that contradict each other, or those of the application's own member. */
+final class StoreCheck {
+    private static final String ADDRESSES = Group.STORE.nameOf(RaftProperties.Client.ADDRESSES);
+
+    private StoreCheck() {}
+
+    /**
+     * Throws an {@link IllegalArgumentException} that names the property and the reason.
+     *
+     * @param application the settings of the application's own member or client, if it has one
+     */
+    static void run(RaftProperties store, @Nullable RaftProperties application) {
+        refuse("maxEntryBytes", store.maxEntryBytes(), "must not be given: a store takes requests of up to 1.5 MiB");
+        if (store.hasClient()) {
+            checkConnected(store);
+        } else {
+            checkMember(store);
+            if (application != null && application.enabled()) {
+                checkApart(store, application);
+            }
+        }
+        if (application != null && application.sslBundle() != null && store.sslBundle() == null) {
+            LoggerFactory.getLogger(StoreCheck.class)
+                    .warn(
+                            "the store uses no TLS: {} does not apply to it; set {}",
+                            Group.APPLICATION.nameOf(RaftProperties.Ssl.BUNDLE),
+                            Group.STORE.nameOf(RaftProperties.Ssl.BUNDLE));
+        }
+    }
+
+    /** Other settings of members may come from a file that all instances share. */
+    private static void checkConnected(RaftProperties store) {
+        String rule = "must not be given with " + ADDRESSES
+                + ": a process either is a member or connects to members; remove one of the two";
+        refuse("raftAddress", store.raftAddress(), rule);
+        refuse("dataDirectory", store.dataDirectory(), rule);
+        refuse("inMemory", store.inMemory() ? "true" : null, rule);
+    }
+
+    private static void checkMember(RaftProperties store) {
+        if (store.raftAddress() == null) {
+            throw new IllegalArgumentException(Group.STORE.nameOf("raftAddress")
+                    + ": is missing; set it to run a member, or set " + ADDRESSES + " to connect to members");
+        }
+        String rule = "must not be given: a store needs client sessions, which such members lack";
+        refuse("dialect", store.dialect() == Dialect.NATIVE ? null : store.dialect(), rule);
+        refuse("olderMembers", store.olderMembers() ? "true" : null, rule);
+    }
+
+    private static void checkApart(RaftProperties store, RaftProperties application) {
+        String address = store.raftAddress();
+        if (address != null && address.equals(application.raftAddress()) && !address.endsWith(":0")) {
+            refuse(
+                    "raftAddress",
+                    address,
+                    "must differ from " + Group.APPLICATION.nameOf("raftAddress")
+                            + ": the store is a second group; give it a port of its own");
+        }
+        Path own = directoryOf(store);
+        Path other = directoryOf(application);
+        if (own != null && other != null && (own.startsWith(other) || other.startsWith(own))) {
+            refuse(
+                    "dataDirectory",
+                    own,
+                    "must not overlap with " + Group.APPLICATION.nameOf("dataDirectory") + ", " + other
+                            + ": the store is a second group; give it a directory beside that one");
+        }
+    }
+
+    private static @Nullable Path directoryOf(RaftProperties member) {
+        Path directory = member.dataDirectory();
+        return directory == null || member.inMemory()
+                ? null
+                : directory.toAbsolutePath().normalize();
+    }
+
+    private static void refuse(String setting, @Nullable Object value, String rule) {
+        if (value != null) {
+            throw new IllegalArgumentException(Group.STORE.nameOf(setting) + ": " + value + " " + rule);
+        }
+    }
+}

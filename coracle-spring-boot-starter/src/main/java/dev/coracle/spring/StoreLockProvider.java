@@ -1,0 +1,37 @@
+package dev.coracle.spring;
+
+import dev.coracle.store.Keys;
+import dev.coracle.store.Store;
+import java.util.Optional;
+import java.util.function.LongSupplier;
+import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
+import net.javacrumbs.shedlock.core.LockConfiguration;
+import net.javacrumbs.shedlock.core.SimpleLock;
+import net.javacrumbs.shedlock.support.LockException;
+
+/**
+ * ShedLock's {@code LockProvider} on a {@link Store}. A lock is the key {@code shedlock:name}, whose value begins with the
+ * holder's host. It lasts for {@code lockAtMostFor} even if its process dies, and does not depend on the hosts' calendars.
+ *
+ * <p>If the store does not answer, locking throws a {@link LockException} and the task does not run. The lock may then stay
+ * taken for {@code lockAtMostFor}.
+ */
+public final class StoreLockProvider implements ExtensibleLockProvider {
+    private final Keys keys;
+    private final LongSupplier nanoTime;
+
+    /** A provider for a store, which it does not close. */
+    public StoreLockProvider(Store store) {
+        this(store.keys(), System::nanoTime);
+    }
+
+    StoreLockProvider(Keys keys, LongSupplier nanoTime) {
+        this.keys = keys;
+        this.nanoTime = nanoTime;
+    }
+
+    @Override
+    public Optional<SimpleLock> lock(LockConfiguration configuration) {
+        return new TaskLock(keys, configuration.getName(), nanoTime).acquire(configuration);
+    }
+}

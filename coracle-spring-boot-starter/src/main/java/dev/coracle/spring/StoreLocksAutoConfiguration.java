@@ -1,0 +1,37 @@
+package dev.coracle.spring;
+
+import dev.coracle.store.Store;
+import net.javacrumbs.shedlock.core.LockProvider;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.integration.support.locks.LockRegistry;
+
+/** Offers the store's locks to the libraries that the application has, unless it has other locks for them. */
+@AutoConfiguration(after = StoreAutoConfiguration.class)
+@ConditionalOnClass(Store.class)
+@ConditionalOnSingleCandidate(Store.class)
+class StoreLocksAutoConfiguration {
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(LockRegistry.class)
+    @ConditionalOnMissingBean(LockRegistry.class)
+    static class SpringIntegration {
+        @Bean
+        StoreLockRegistry coracleLockRegistry(Store store) {
+            return new StoreLockRegistry(store);
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(LockProvider.class)
+    @ConditionalOnMissingBean(LockProvider.class)
+    static class ShedLock {
+        @Bean
+        StoreLockProvider coracleLockProvider(Store store) {
+            return new StoreLockProvider(store);
+        }
+    }
+}

@@ -1,0 +1,59 @@
+package dev.coracle.spring;
+
+import java.lang.reflect.RecordComponent;
+import java.util.stream.Stream;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyState;
+import org.springframework.context.annotation.Condition;
+import org.springframework.context.annotation.ConditionContext;
+import org.springframework.core.env.Environment;
+import org.springframework.core.type.AnnotatedTypeMetadata;
+import org.springframework.util.ClassUtils;
+
+/** Matches if the properties ask for a store. Names below its prefix that are no settings belong to the application. */
+final class StoreRequested implements Condition {
+    static final String STORE_CLASS = "dev.coracle.store.Store";
+
+    @Override
+    public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
+        Environment environment = context.getEnvironment();
+        // Without the module, only an address is clear enough a request to fail the start for.
+        Stream<String> settings = ClassUtils.isPresent(STORE_CLASS, context.getClassLoader())
+                ? settings()
+                : Stream.of("raftAddress", RaftProperties.Client.ADDRESSES);
+        return settings.anyMatch(setting -> isGiven(nameOf(setting), environment))
+                && Binder.get(environment)
+                        .bind(Group.STORE.nameOf("enabled"), Boolean.class)
+                        .orElse(true);
+    }
+
+    /** Whether a property is a setting of the store, or a part of one. */
+    static boolean isSetting(ConfigurationPropertyName property) {
+        return settings()
+                .map(StoreRequested::nameOf)
+                .anyMatch(setting -> setting.equals(property) || setting.isAncestorOf(property));
+    }
+
+    private static Stream<String> settings() {
+        return Stream.of(RaftProperties.class, StoreProperties.class)
+                .flatMap(type -> Stream.of(type.getRecordComponents()))
+                .map(RecordComponent::getName);
+    }
+
+    private static ConfigurationPropertyName nameOf(String setting) {
+        return ConfigurationPropertyName.of(Group.STORE.nameOf(setting));
+    }
+
+    private static boolean isGiven(ConfigurationPropertyName name, Environment environment) {
+        for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
+            if (source.getConfigurationProperty(name) != null
+                    || source.containsDescendantOf(name) == ConfigurationPropertyState.PRESENT) {
+                return true;
+            }
+        }
+        return false;
+    }
+}

@@ -1,0 +1,150 @@
+package dev.coracle.spring;
+
+import com.google.protobuf.ByteString;
+import dev.coracle.store.Compare;
+import dev.coracle.store.Keys;
+import dev.coracle.store.Op;
+import dev.coracle.store.Result;
+import dev.coracle.store.Span;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import net.javacrumbs.shedlock.core.AbstractSimpleLock;
+import net.javacrumbs.shedlock.core.LockConfiguration;
+import net.javacrumbs.shedlock.core.SimpleLock;
+import net.javacrumbs.shedlock.support.LockException;
+import net.javacrumbs.shedlock.support.Utils;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The key of a ShedLock lock, for one run of a task.
+ *
+ * <p>A write whose outcome is unknown may be applied at any later time. The create revision keeps it from changing another
+ * run's lock. The value ends in a number that rises with each write, which keeps it from undoing a later write of this run.
+ */
+final class TaskLock {
+    private static final Logger LOG = LoggerFactory.getLogger(StoreLockProvider.class);
+
+    private final Keys keys;
+    private final String key;
+    private final Span span;
+    private final LongSupplier nanoTime;
+    private final String owner = Utils.getHostname() + " " + UUID.randomUUID();
+    private final AtomicLong writes = new AtomicLong();
+
+    TaskLock(Keys keys, String name, LongSupplier nanoTime) {
+        this.keys = keys;
+        this.nanoTime = nanoTime;
+        key = "shedlock:" + name;
+        span = Span.of(key);
+    }
+
+    Optional<SimpleLock> acquire(LockConfiguration times) {
+        Op.Put put = nextPut(atMostFor(times));
+        long sentNanos = nanoTime.getAsLong();
+        Result.Txn result;
+        try {
+            result = run("take", Op.when(Compare.absent(span)).then(put));
+        } catch (LockException e) {
+            withdraw(put.value());
+            throw e;
+        }
+        return result.succeeded() ? new Held(times, result.revision(), sentNanos).ifInTime() : Optional.empty();
+    }
+
+    /** Tries once to free a lock that may have been taken for a task that does not run. */
+    private void withdraw(ByteString value) {
+        var unused = keys.txn(Op.when(Compare.value(span, value)).then(Op.delete(span)));
+    }
+
+    private Duration atMostFor(LockConfiguration times) {
+        Duration duration = times.getLockAtMostFor();
+        if (!isPositive(duration)) {
+            throw new IllegalArgumentException("lockAtMostFor: " + duration + " of " + times.getName()
+                    + " must be greater than 0; give more time than the task ever takes");
+        }
+        return duration;
+    }
+
+    private static boolean isPositive(Duration duration) {
+        return duration.compareTo(Duration.ZERO) > 0;
+    }
+
+    private Op.Put nextPut(Duration ttl) {
+        return Op.put(key, owner + " " + HexFormat.of().toHexDigits(writes.incrementAndGet()))
+                .withTtl(ttl);
+    }
+
+    private Result.Txn run(String action, Op.Txn txn) {
+        try {
+            return keys.txn(txn).join();
+        } catch (CompletionException e) {
+            Throwable cause = e.getCause() == null ? e : e.getCause();
+            throw new LockException("could not " + action + " the lock " + key + ": " + cause.getMessage(), cause);
+        }
+    }
+
+    /** The lock from a confirmed write on. Its times count from the sending, since the store's begin later. */
+    private final class Held extends AbstractSimpleLock {
+        private final long createRevision;
+        private final long sentNanos;
+
+        Held(LockConfiguration times, long createRevision, long sentNanos) {
+            super(times);
+            this.createRevision = createRevision;
+            this.sentNanos = sentNanos;
+        }
+
+        /** Empty if the confirmation took so long that another process may have the lock by now. */
+        Optional<SimpleLock> ifInTime() {
+            if (isPositive(restOf(lockConfiguration.getLockAtMostFor()))) {
+                return Optional.of(this);
+            }
+            LOG.warn(
+                    "the lock {} is not used: the store confirmed it only after its lockAtMostFor of {}",
+                    key,
+                    lockConfiguration.getLockAtMostFor());
+            return Optional.empty();
+        }
+
+        @Override
+        protected Optional<SimpleLock> doExtend(LockConfiguration times) {
+            long nowNanos = nanoTime.getAsLong();
+            return run("extend", keepFor(atMostFor(times))).succeeded()
+                    ? new Held(times, createRevision, nowNanos).ifInTime()
+                    : Optional.empty();
+        }
+
+        @Override
+        protected void doUnlock() {
+            Duration rest = restOf(lockConfiguration.getLockAtLeastFor());
+            Op.Txn release = isPositive(rest) ? keepFor(rest) : Op.when(isOwn()).then(Op.delete(span));
+            if (!run("release", release).succeeded()) {
+                LOG.warn(
+                        "the lock {} ended before its task, which another process may have run meanwhile; raise its"
+                                + " lockAtMostFor of {}",
+                        key,
+                        lockConfiguration.getLockAtMostFor());
+            }
+        }
+
+        private Op.Txn keepFor(Duration ttl) {
+            Op.Put put = nextPut(ttl);
+            Compare isNewer = new Compare(span, Compare.Target.VALUE, Compare.Relation.LESS, 0, put.value());
+            return Op.when(isOwn(), isNewer).then(put);
+        }
+
+        private Compare isOwn() {
+            return Compare.createRevision(span, createRevision);
+        }
+
+        private Duration restOf(Duration duration) {
+            return duration.minusNanos(nanoTime.getAsLong() - sentNanos);
+        }
+    }
+}
