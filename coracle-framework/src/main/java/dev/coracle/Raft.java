@@ -203,6 +203,11 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
         return engine.node().leader() == id();
     }
 
+    /** The current term, as far as this member knows. Unlike {@link #status()}, it does not wait for the node. */
+    public long term() {
+        return engine.node().term();
+    }
+
     /**
      * Completes with the leader once there is one that a majority follows, within {@link RaftBuilder#requestTimeout}: the
      * cluster takes requests then.
