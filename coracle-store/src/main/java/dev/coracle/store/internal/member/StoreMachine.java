@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 public final class StoreMachine implements QueryableStateMachine<Request, Reply> {
     private final LeaseTimer leases;
     private final Waiters waiters;
+    private final ChangeFeed feed;
 
     /** Written by the applier thread, after the waiters have it: a machine that is ready has waiters of its cluster. */
     private volatile State state = State.empty();
@@ -34,6 +35,7 @@ public final class StoreMachine implements QueryableStateMachine<Request, Reply>
     public StoreMachine(Clock clock) {
         leases = new LeaseTimer(clock);
         waiters = new Waiters(state);
+        feed = new ChangeFeed(state, clock.nanoTime());
     }
 
     /** Sets what a member of a store must have, whatever the application has set. */
@@ -50,6 +52,11 @@ public final class StoreMachine implements QueryableStateMachine<Request, Reply>
     /** The newest state that this member has applied. */
     public State state() {
         return state;
+    }
+
+    /** The history for watches in this process. */
+    public ChangeFeed feed() {
+        return feed;
     }
 
     LeaseTimer leases() {
@@ -85,8 +92,10 @@ public final class StoreMachine implements QueryableStateMachine<Request, Reply>
         leases.note(after, transition.timedLeases());
         if (after.clusterId() == before.clusterId()) {
             waiters.advance(after, transition.events());
+            feed.advance(after, transition.events());
         } else {
             waiters.replace(after);
+            feed.replace(after);
         }
         state = after;
         return transition.reply();
@@ -117,6 +126,7 @@ public final class StoreMachine implements QueryableStateMachine<Request, Reply>
         State restored = SnapshotFormat.read(in);
         leases.restart(restored);
         waiters.replace(restored);
+        feed.replace(restored);
         state = restored;
     }
 }

@@ -53,6 +53,7 @@ public final class StoreMember implements Cluster {
         ticker.schedule(this::tick, TICK_NANOS);
         long nowNanos = world.clock().nanoTime();
         machine.waiters().expire(nowNanos);
+        machine.feed().sweep(nowNanos);
         if (!leads) {
             leadsSinceNanos = nowNanos;
         }

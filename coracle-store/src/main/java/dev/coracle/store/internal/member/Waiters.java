@@ -39,6 +39,7 @@ final class Waiters {
         }
     }
 
+    private final int maxWaiting;
     private final Set<Wait> all = new LinkedHashSet<>();
 
     /** The waits by the length of a prefix, and by that prefix. No inner map or set is empty. */
@@ -48,7 +49,12 @@ final class Waiters {
     private State state;
 
     Waiters(State state) {
+        this(state, MAX_WAITING);
+    }
+
+    Waiters(State state, int maxWaiting) {
         this.state = state;
+        this.maxWaiting = maxWaiting;
     }
 
     synchronized State state() {
@@ -64,10 +70,10 @@ final class Waiters {
         if (seen.revision() != state.revision() || seen.clusterId() != state.clusterId()) {
             return false;
         }
-        if (all.size() == MAX_WAITING) {
+        if (all.size() == maxWaiting) {
             throw new StoreException(
                     StoreException.Kind.OVERLOADED,
-                    MAX_WAITING + " watches and waiters wait on this member already, which is the limit; try again");
+                    maxWaiting + " watches and waiters wait on this member already, which is the limit; try again");
         }
         all.add(wait);
         for (Span span : wait.spans) {

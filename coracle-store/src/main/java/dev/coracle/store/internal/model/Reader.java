@@ -43,7 +43,12 @@ public final class Reader {
 
     /** For a reply that stays in this process. */
     public static Reader local() {
-        return new Reader(Long.MAX_VALUE, Long.MAX_VALUE);
+        return local(Long.MAX_VALUE);
+    }
+
+    /** The same with a limit on its bytes. */
+    public static Reader local(long maxResultBytes) {
+        return new Reader(maxResultBytes, Long.MAX_VALUE);
     }
 
     /** For a read in key order that is cut off after a page. */
@@ -144,7 +149,8 @@ public final class Reader {
         return List.copyOf(lease.keys());
     }
 
-    static long replyBytes(KeyValue entry) {
+    /** The most that an entry takes in a reply. */
+    public static long replyBytes(KeyValue entry) {
         return (long) ENTRY_OVERHEAD_BYTES + entry.key().size() + entry.value().size();
     }
 

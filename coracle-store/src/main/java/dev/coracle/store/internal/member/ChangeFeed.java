@@ -1,0 +1,128 @@
+package dev.coracle.store.internal.member;
+
+import dev.coracle.store.Event;
+import dev.coracle.store.Span;
+import dev.coracle.store.internal.model.History;
+import dev.coracle.store.internal.model.State;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * This member's history, for watches that are served in its own process. They wait without a deadline, and whoever serves them
+ * limits their number. Thread-safe.
+ *
+ * <p>A watch reads an event a moment after it is woken. The states from just before a compaction are therefore kept for a
+ * second or two, so that a compaction in that moment does not end a watch that was up to date.
+ */
+public final class ChangeFeed {
+    private static final long KEEP_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final int MAX_KEPT = 16;
+
+    /** How many events a new wait is compared with, while the applier may be waiting for the lock. */
+    private static final int MAX_COMPARED = 1024;
+
+    private final Waiters waiters;
+
+    /** The states before the latest compactions, oldest first. Guarded by this, like the fields below. */
+    private final Deque<State> kept = new ArrayDeque<>();
+
+    /** How many of them have been added since {@link #sweptNanos}. */
+    private int fresh;
+
+    private long sweptNanos;
+
+    ChangeFeed(State state, long nowNanos) {
+        waiters = new Waiters(state, Integer.MAX_VALUE);
+        sweptNanos = nowNanos;
+    }
+
+    /** The newest state. The listeners of all its events have been called. */
+    public State state() {
+        return waiters.state();
+    }
+
+    /**
+     * A state to read a revision's events from: a recent one if they are being compacted, and otherwise {@code newest}.
+     *
+     * @param floor the oldest revision of the history when the watch began; what was compacted by then stays so
+     */
+    public State stateFor(long revision, long floor, State newest) {
+        if (revision > newest.history().oldest()) {
+            return newest;
+        }
+        synchronized (this) {
+            for (State state : kept) {
+                long oldest = state.history().oldest();
+                if (floor <= oldest
+                        && oldest <= revision
+                        && revision <= state.revision()
+                        && state.revision() <= newest.revision()) {
+                    return state;
+                }
+            }
+        }
+        return newest;
+    }
+
+    /**
+     * Waits for the first event of a span from a revision on.
+     *
+     * @param listener hears once, on the applier's thread, up to which revision the span has had no event
+     * @return what ends the wait, or null if there may be such an event already
+     */
+    public synchronized @Nullable Runnable await(Span span, long revision, LongConsumer listener) {
+        State state = waiters.state();
+        if (!isQuiet(state.history(), span, revision)) {
+            return null;
+        }
+        Waiters.Wait wait = new Waiters.Wait(List.of(span), 0, (later, quiet) -> listener.accept(quiet));
+        return waiters.maybeAdd(wait, state) ? () -> waiters.remove(wait) : null;
+    }
+
+    private static boolean isQuiet(History history, Span span, long from) {
+        if (from < history.oldest()) {
+            return false;
+        }
+        int compared = 0;
+        for (long revision = from; revision <= history.newest(); revision++) {
+            for (Event event : history.eventsAt(revision)) {
+                if (++compared > MAX_COMPARED || span.contains(event.entry().key())) {
+                    return false;
+                }
+            }
+        }
+        return true;
+    }
+
+    synchronized void advance(State next, List<Event> events) {
+        State before = waiters.state();
+        if (next.history().oldest() > before.history().oldest()) {
+            if (kept.size() == MAX_KEPT) {
+                kept.removeFirst();
+            }
+            kept.addLast(before);
+            fresh = Math.min(fresh + 1, MAX_KEPT);
+        }
+        waiters.advance(next, events);
+    }
+
+    synchronized void replace(State next) {
+        kept.clear();
+        waiters.replace(next);
+    }
+
+    /** Releases the states that have been kept long enough. */
+    synchronized void sweep(long nowNanos) {
+        if (nowNanos - sweptNanos >= KEEP_NANOS) {
+            while (kept.size() > fresh) {
+                kept.removeFirst();
+            }
+            fresh = 0;
+            sweptNanos = nowNanos;
+        }
+    }
+}
