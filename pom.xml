@@ -33,6 +33,7 @@
     <module>coracle-transport-http</module>
     <module>coracle-framework</module>
     <module>coracle-store</module>
+    <module>coracle-etcd</module>
     <module>coracle-testkit</module>
     <module>coracle-junit</module>
     <module>coracle-jackson</module>
@@ -64,6 +65,7 @@
     <netty41.version>4.1.141.Final</netty41.version>
     <jctools.version>4.0.7</jctools.version>
     <pcollections.version>5.0.0</pcollections.version>
+    <jetcd.version>0.8.7</jetcd.version>
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.5.38</logback.version>
     <picocli.version>4.7.7</picocli.version>
@@ -101,6 +103,7 @@
       <dependency><groupId>dev.coracle</groupId><artifactId>coracle-transport-http</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.coracle</groupId><artifactId>coracle</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.coracle</groupId><artifactId>coracle-store</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>dev.coracle</groupId><artifactId>coracle-etcd</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.coracle</groupId><artifactId>coracle-testkit</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.coracle</groupId><artifactId>coracle-junit</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.coracle</groupId><artifactId>coracle-jackson</artifactId><version>${project.version}</version></dependency>

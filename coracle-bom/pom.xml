@@ -27,6 +27,7 @@
       <dependency><groupId>dev.coracle</groupId><artifactId>coracle-junit</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.coracle</groupId><artifactId>coracle-sim</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.coracle</groupId><artifactId>coracle-store</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>dev.coracle</groupId><artifactId>coracle-etcd</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.coracle</groupId><artifactId>coracle-testkit</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.coracle</groupId><artifactId>coracle-contracts</artifactId><version>${project.version}</version></dependency>
     </dependencies>

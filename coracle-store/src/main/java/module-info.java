@@ -1,4 +1,5 @@
 /** Locks, elections, maps and counters on one replicated key-value store. */
+@SuppressWarnings("module") // dev.coracle.etcd is built later, so the compiler cannot find it
 module dev.coracle.store {
     requires transitive dev.coracle;
     requires org.pcollections;
@@ -6,4 +7,14 @@ module dev.coracle.store {
     requires static transitive org.jspecify;
 
     exports dev.coracle.store;
+    exports dev.coracle.store.internal.client to
+            dev.coracle.etcd;
+    exports dev.coracle.store.internal.facade to
+            dev.coracle.etcd;
+    exports dev.coracle.store.internal.member to
+            dev.coracle.etcd;
+    exports dev.coracle.store.internal.model to
+            dev.coracle.etcd;
+    exports dev.coracle.store.internal.wire to
+            dev.coracle.etcd;
 }

@@ -1,4 +1,5 @@
 /** Messages, snapshots and requests between our own nodes, and raftify's service, over gRPC. */
+@SuppressWarnings("module") // dev.coracle.etcd is built later, so the compiler cannot find it
 module dev.coracle.transport.grpc {
     requires transitive dev.coracle.node;
     requires transitive dev.coracle.codec;
@@ -16,4 +17,10 @@ module dev.coracle.transport.grpc {
     requires static transitive org.jspecify;
 
     exports dev.coracle.transport.grpc;
+    exports dev.coracle.transport.grpc.internal.port to
+            dev.coracle.etcd;
+    exports dev.coracle.transport.grpc.internal.support to
+            dev.coracle.etcd;
+    exports dev.coracle.transport.grpc.internal.tls to
+            dev.coracle.etcd;
 }

@@ -125,6 +125,7 @@ class ArchitectureTest {
                 "metrics.Outsider.internal()");
         PackageOrder.ofTransport(ROOT).rule().check(MAIN);
         PackageOrder.ofStore(ROOT).rule().check(MAIN);
+        PackageOrder.ofEtcd(ROOT).rule().check(MAIN);
     }
 
     @Test

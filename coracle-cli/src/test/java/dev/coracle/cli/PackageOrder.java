@@ -78,7 +78,13 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
                         "streams",
                         "snapshots",
                         "raftify",
-                        "server"));
+                        "server"),
+                List.of(root + ".etcd"));
+    }
+
+    static PackageOrder ofEtcd(String root) {
+        return new PackageOrder(
+                root + ".etcd", List.of("EtcdServer"), List.of("wire", "call", "watch", "service", "port"));
     }
 
     static PackageOrder ofStore(String root) {

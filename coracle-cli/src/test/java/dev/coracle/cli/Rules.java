@@ -244,6 +244,7 @@ record Rules(String root) {
             new Module("transport-http", ".transport.http..", "core", "codec", "node"),
             new Module("framework", "", "core", "codec", "node", "wal", "transport-grpc"),
             new Module("store", ".store..", "core", "codec", "node", "framework"),
+            new Module("etcd", ".etcd..", "core", "codec", "node", "transport-grpc", "framework", "store"),
             new Module("metrics", ".metrics..", "core", "node", "framework", "store"),
             new Module("commands", ".commands..", "core", "codec", "node", "wal", "transport-grpc", "framework"),
             new Module(
@@ -267,6 +268,8 @@ record Rules(String root) {
                     "transport-grpc",
                     "transport-http",
                     "framework",
+                    "store",
+                    "etcd",
                     "metrics",
                     "commands"),
             new Module("benchmarks", ".benchmarks..", "core", "codec", "node", "wal", "transport-grpc", "framework"));

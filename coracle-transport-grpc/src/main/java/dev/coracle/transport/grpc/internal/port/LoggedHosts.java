@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Set;
 
 /** The warnings about each host, in bounded memory, so that a caller that retries cannot flood the log. */
-final class LoggedHosts {
+public final class LoggedHosts {
     private static final int MAX_HOSTS = 1_000;
     private static final int MAX_REASONS = 16;
 
@@ -23,7 +23,7 @@ final class LoggedHosts {
     };
 
     /** Returns true if the reason is new for the address's host, and the host has not used up its warnings. */
-    synchronized boolean add(SocketAddress remote, String reason) {
+    public synchronized boolean add(SocketAddress remote, String reason) {
         String host = remote instanceof InetSocketAddress address ? address.getHostString() : remote.toString();
         Set<Integer> reasons = hosts.computeIfAbsent(host, unused -> new HashSet<>());
         return reasons.size() < MAX_REASONS && reasons.add(reason.hashCode());

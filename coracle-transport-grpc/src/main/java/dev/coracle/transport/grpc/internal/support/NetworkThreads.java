@@ -42,7 +42,7 @@ public final class NetworkThreads {
      * replacement. Only this method refers to the class.
      */
     @SuppressWarnings("deprecation")
-    private static EventLoopGroup newEventLoops(String name, int threads) {
+    public static EventLoopGroup newEventLoops(String name, int threads) {
         return new NioEventLoopGroup(threads, DaemonThreads.named(name));
     }
 

@@ -1,0 +1,194 @@
+package dev.coracle.etcd;
+
+import dev.coracle.Raft;
+import dev.coracle.TlsFiles;
+import dev.coracle.etcd.internal.call.Backend;
+import dev.coracle.etcd.internal.call.Limits;
+import dev.coracle.etcd.internal.call.Methods;
+import dev.coracle.etcd.internal.port.ClientPorts;
+import dev.coracle.etcd.internal.port.ClientUrls;
+import dev.coracle.etcd.internal.service.Advertiser;
+import dev.coracle.etcd.internal.service.ClusterService;
+import dev.coracle.etcd.internal.service.ElectionService;
+import dev.coracle.etcd.internal.service.KvService;
+import dev.coracle.etcd.internal.service.LeaseService;
+import dev.coracle.etcd.internal.service.LockService;
+import dev.coracle.etcd.internal.watch.WatchStream;
+import dev.coracle.node.transport.DaemonThreads;
+import dev.coracle.store.Store;
+import io.grpc.InsecureServerCredentials;
+import io.grpc.ServerCredentials;
+import java.io.IOException;
+import java.net.URI;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Semaphore;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Serves etcd's v3 gRPC API from a member of a store, so that {@code etcdctl} and clients in any language share its keys and
+ * locks.
+ *
+ * <pre>{@code
+ * try (Store store = Store.start(member -> member.raftAddress(address).dataDirectory(data).members(three));
+ *         EtcdServer etcd = EtcdServer.builder("http://127.0.0.1:2379").start(store)) {
+ *     // ...
+ * }
+ * }</pre>
+ *
+ * <p>It serves KV, Watch, Lease, Lock, Election, MemberList and Status. Other calls are answered with {@code UNIMPLEMENTED} and
+ * the alternative. There are no users or roles: whoever can connect may read and change all keys.
+ */
+public final class EtcdServer implements AutoCloseable {
+    private static final int READER_THREADS = 2;
+
+    /** Collects the settings of a server. */
+    public static final class Builder {
+        private final List<URI> listenUrls;
+        private List<URI> advertisedUrls = List.of();
+        private @Nullable ServerCredentials tls;
+        private Limits limits = Limits.defaults();
+        private Duration tick = Duration.ofSeconds(1);
+
+        private Builder(List<URI> listenUrls) {
+            this.listenUrls = listenUrls;
+        }
+
+        /**
+         * Where clients reach this server, as all members list it. By default where it listens, with the host of the member's
+         * address in place of {@code 0.0.0.0} or {@code [::]}.
+         *
+         * @throws IllegalArgumentException if one is not {@code http://host:port} or {@code https://host:port}
+         */
+        public Builder advertise(String... urls) {
+            advertisedUrls = ClientUrls.parse("advertised URL", List.of(urls));
+            return this;
+        }
+
+        /** Encrypts the {@code https} URLs, and admits only clients with a certificate of the files' authorities there. */
+        public Builder tls(TlsFiles files) {
+            return tls(files.server());
+        }
+
+        /** Encrypts the {@code https} URLs with other credentials, for example ones that ask clients for no certificate. */
+        public Builder tls(ServerCredentials credentials) {
+            tls = Objects.requireNonNull(credentials, "credentials");
+            return this;
+        }
+
+        /** For tests. */
+        Builder limits(Limits value) {
+            limits = value;
+            return this;
+        }
+
+        /** For tests. */
+        Builder tick(Duration value) {
+            tick = value;
+            return this;
+        }
+
+        /**
+         * Opens the ports. It does not wait for a leader. The server closes by itself when the member stops.
+         *
+         * @param store one that {@link Store#start} has returned
+         * @throws IOException if it cannot listen at one of the URLs
+         * @throws IllegalArgumentException if the store has no member, or TLS and the schemes of the URLs do not fit together
+         */
+        public EtcdServer start(Store store) throws IOException {
+            if (listenUrls.stream().anyMatch(ClientUrls::isEncrypted) != (tls != null)) {
+                throw new IllegalArgumentException("URLs to listen at: " + listenUrls
+                        + (tls == null
+                                ? " must not have https without certificates; call tls(...)"
+                                : " must have one with https, since tls(...) encrypts no other"));
+            }
+            EtcdServer server = new EtcdServer(store, limits, tick);
+            try {
+                server.open(this);
+            } catch (IOException | RuntimeException e) {
+                server.close();
+                throw e;
+            }
+            return server;
+        }
+    }
+
+    private final ExecutorService readers = DaemonThreads.pool("coracle-etcd-read", READER_THREADS);
+    private final Backend backend;
+    private final ClientPorts ports;
+    private final Methods methods;
+    private final List<URI> urls = new ArrayList<>();
+
+    private EtcdServer(Store store, Limits limits, Duration tick) {
+        backend = new Backend(store, readers);
+        ports = new ClientPorts(limits);
+        methods = new Methods(
+                limits, tick, ports::currentLoop, () -> backend.raft().leader().isPresent());
+    }
+
+    /**
+     * Begins to configure a server.
+     *
+     * @param listenUrls each {@code http://host:port} or {@code https://host:port}; with port 0 the system chooses one
+     * @throws IllegalArgumentException if there is none, or one has another form
+     */
+    public static Builder builder(String... listenUrls) {
+        if (listenUrls.length == 0) {
+            throw new IllegalArgumentException(
+                    "URL to listen at: there is none; give one such as http://127.0.0.1:2379");
+        }
+        return new Builder(ClientUrls.parse("URL to listen at", List.of(listenUrls)));
+    }
+
+    private void open(Builder settings) throws IOException {
+        Raft<?, ?, ?> raft = backend.raft();
+        Advertiser advertiser = new Advertiser(backend);
+        addServices(settings.limits, advertiser);
+        for (URI url : settings.listenUrls) {
+            ServerCredentials credentials = ClientUrls.isEncrypted(url)
+                    ? Objects.requireNonNull(settings.tls)
+                    : InsecureServerCredentials.create();
+            urls.add(ClientUrls.withPort(url, ports.listen(url, credentials, methods)));
+        }
+        advertiser.advertise(
+                settings.advertisedUrls.isEmpty()
+                        ? urls.stream()
+                                .map(url -> ClientUrls.reachable(url, raft.raftAddress()))
+                                .toList()
+                        : settings.advertisedUrls);
+        ports.repeat(advertiser::tick, settings.tick);
+        // Otherwise clients would stay with a member whose watches are silent for ever.
+        var unused = raft.stopped()
+                .thenRunAsync(
+                        this::close,
+                        task -> DaemonThreads.named("coracle-etcd-close")
+                                .newThread(task)
+                                .start());
+    }
+
+    private void addServices(Limits limits, Advertiser advertiser) {
+        Semaphore watches = new Semaphore(limits.watches());
+        methods.stream("etcdserverpb.Watch/Watch", call -> new WatchStream(backend, call, watches));
+        new KvService(backend).addTo(methods);
+        new LeaseService(backend).addTo(methods);
+        new LockService(backend).addTo(methods);
+        new ElectionService(backend).addTo(methods);
+        new ClusterService(backend, advertiser).addTo(methods);
+    }
+
+    /** Where it listens, with the ports that the system has chosen. */
+    public List<URI> urls() {
+        return List.copyOf(urls);
+    }
+
+    /** Closes the ports and ends all calls, so that clients turn to other members. The store stays open. */
+    @Override
+    public synchronized void close() {
+        backend.beginClosing();
+        ports.close(methods::stop);
+        readers.shutdown();
+    }
+}

@@ -1,0 +1,33 @@
+package dev.coracle.etcd.internal.call;
+
+import io.grpc.Status;
+
+/** What to tell the caller of a method that is not served. */
+public final class Unserved {
+    private Unserved() {}
+
+    /** The refusal of a method, by its full name. It names what to use instead. */
+    public static Status status(String method) {
+        return Status.UNIMPLEMENTED.withDescription("Coracle does not serve " + method + ": " + alternative(method));
+    }
+
+    private static String alternative(String method) {
+        if (method.startsWith("etcdserverpb.Auth/")) {
+            return "it has no users or roles; admit clients by their TLS certificates";
+        }
+        return switch (method) {
+            case "etcdserverpb.KV/RangeStream" -> "use Range with a limit, at one revision";
+            case "etcdserverpb.Cluster/MemberAdd" -> "see 'coracle cluster add'";
+            case "etcdserverpb.Cluster/MemberRemove" -> "use 'coracle cluster remove'";
+            case "etcdserverpb.Cluster/MemberPromote" -> "use 'coracle cluster promote'";
+            case "etcdserverpb.Cluster/MemberUpdate" -> "see 'coracle cluster replace'";
+            case "etcdserverpb.Maintenance/Snapshot" -> "use 'coracle cluster backup'";
+            case "etcdserverpb.Maintenance/MoveLeader" -> "use 'coracle cluster transfer'";
+            case "etcdserverpb.Maintenance/Hash", "etcdserverpb.Maintenance/HashKV" -> "use 'coracle cluster verify'";
+            case "etcdserverpb.Maintenance/Downgrade" -> "restart the members one by one with the other version";
+            case "etcdserverpb.Maintenance/Alarm" ->
+                "alarms can only be listed; a full store accepts writes again as soon as keys are deleted";
+            default -> "it serves KV, Watch, Lease, Lock, Election, MemberList and Status";
+        };
+    }
+}

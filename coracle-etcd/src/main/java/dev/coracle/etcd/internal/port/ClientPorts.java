@@ -1,0 +1,164 @@
+package dev.coracle.etcd.internal.port;
+
+import dev.coracle.etcd.internal.call.Limits;
+import dev.coracle.node.transport.Waiting;
+import dev.coracle.transport.grpc.RevocableTrust;
+import dev.coracle.transport.grpc.internal.port.LoggedHosts;
+import dev.coracle.transport.grpc.internal.port.RequestBudget;
+import dev.coracle.transport.grpc.internal.support.NetworkThreads;
+import dev.coracle.transport.grpc.internal.tls.TlsFailures;
+import dev.coracle.transport.grpc.internal.tls.TlsGuard;
+import io.grpc.HandlerRegistry;
+import io.grpc.InsecureServerCredentials;
+import io.grpc.Server;
+import io.grpc.ServerCredentials;
+import io.grpc.TlsServerCredentials;
+import io.grpc.netty.NettyServerBuilder;
+import io.netty.channel.Channel;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.util.concurrent.EventExecutor;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.net.URI;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The ports of one server. They share the event loops, on which all calls run, and the limits. */
+public final class ClientPorts {
+    private static final Logger LOG = LoggerFactory.getLogger(ClientPorts.class);
+
+    private static final int MAX_EVENT_LOOPS = 8;
+    private static final int WINDOW_BYTES = 1 << 20;
+    private static final long HANDSHAKE_SECONDS = 10;
+    private static final long CLOSE_MILLIS = 1_000;
+
+    /** Silent connections are pinged, so that those of dead clients give their places back. */
+    private static final long PING_SECONDS = 60;
+
+    /** etcd's clients may ping every 5 s. Half of that allows for the inaccuracy of their timers. */
+    private static final long PERMITTED_PING_MILLIS = 2_500;
+
+    private final Limits limits;
+    private final EventLoopGroup loops;
+    private final Semaphore connections;
+    private final RequestBudget requestBudget;
+    private final LoggedHosts loggedHosts = new LoggedHosts();
+    private final List<Server> servers = new ArrayList<>();
+
+    public ClientPorts(Limits limits) {
+        this.limits = limits;
+        connections = new Semaphore(limits.connections());
+        requestBudget = new RequestBudget(limits.bufferedBytes());
+        int threads = Math.min(MAX_EVENT_LOOPS, Runtime.getRuntime().availableProcessors() / 2);
+        loops = NetworkThreads.newEventLoops("coracle-etcd", Math.max(1, threads));
+    }
+
+    /** The event loop that calls this method. */
+    public EventExecutor currentLoop() {
+        for (EventExecutor loop : loops) {
+            if (loop.inEventLoop()) {
+                return loop;
+            }
+        }
+        throw new IllegalStateException("a call has begun on " + Thread.currentThread() + ", which is no event loop");
+    }
+
+    /** Runs a short task now and then periodically, until the ports close. */
+    public void repeat(Runnable task, Duration period) {
+        var unused = loops.scheduleWithFixedDelay(task, 0, period.toNanos(), TimeUnit.NANOSECONDS);
+    }
+
+    /** Listens at a URL, and returns the port. */
+    public int listen(URI url, ServerCredentials credentials, HandlerRegistry methods) throws IOException {
+        InetSocketAddress address = new InetSocketAddress(url.getHost(), url.getPort());
+        if (address.isUnresolved()) {
+            throw new IOException(url + ": unknown host");
+        }
+        Server server = NettyServerBuilder.forAddress(address, credentials)
+                .channelFactory(() -> new Acceptor(credentials))
+                .bossEventLoopGroup(loops)
+                .workerEventLoopGroup(loops)
+                .directExecutor()
+                .fallbackHandlerRegistry(methods)
+                .addStreamTracerFactory(requestBudget)
+                .maxInboundMessageSize(Limits.MAX_MESSAGE_BYTES)
+                // Twice the limits, so that a client is refused rather than left to queue its calls.
+                .maxConcurrentCallsPerConnection(2 * (limits.calls() + limits.streams()))
+                .flowControlWindow(WINDOW_BYTES)
+                .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
+                .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
+                .permitKeepAliveTime(PERMITTED_PING_MILLIS, TimeUnit.MILLISECONDS)
+                .permitKeepAliveWithoutCalls(true)
+                .build();
+        servers.add(server);
+        try {
+            return server.start().getPort();
+        } catch (IOException e) {
+            throw new IOException(
+                    url + ": " + Objects.requireNonNullElse(e.getCause(), e).getMessage(), e);
+        }
+    }
+
+    /** Closes the ports, has the open calls ended, and gives clients a moment to hear of it. */
+    public void close(Runnable endCalls) {
+        servers.forEach(Server::shutdown);
+        endCalls.run();
+        servers.forEach(server -> Waiting.upTo(CLOSE_MILLIS, server::awaitTermination));
+        servers.forEach(Server::shutdownNow);
+        Waiting.upTo(CLOSE_MILLIS, loops.shutdownGracefully(0, CLOSE_MILLIS, TimeUnit.MILLISECONDS)::await);
+    }
+
+    private void logClosing(Channel channel, String reason) {
+        SocketAddress remote = channel.remoteAddress();
+        if (remote != null && loggedHosts.add(remote, reason)) {
+            LOG.warn("closing a client's connection from {}: {}; repetitions are not logged", remote, reason);
+        }
+    }
+
+    /** A listening socket that counts its connections, and guards those with TLS. */
+    private final class Acceptor extends NioServerSocketChannel {
+        private final boolean encrypted;
+        private final @Nullable RevocableTrust trust;
+
+        Acceptor(ServerCredentials credentials) {
+            encrypted = !(credentials instanceof InsecureServerCredentials);
+            trust = credentials instanceof TlsServerCredentials tls
+                            && tls.getTrustManagers() != null
+                            && tls.getTrustManagers().get(0) instanceof RevocableTrust revocable
+                    ? revocable
+                    : null;
+        }
+
+        @Override
+        protected int doReadMessages(List<Object> accepted) throws Exception {
+            if (super.doReadMessages(accepted) == 0) {
+                return 0;
+            }
+            Channel channel = (Channel) accepted.get(accepted.size() - 1);
+            if (!connections.tryAcquire()) {
+                accepted.remove(channel);
+                logClosing(channel, limits.connections() + " are open, which is the limit");
+                channel.unsafe().closeForcibly();
+                return 0;
+            }
+            channel.closeFuture().addListener(closed -> connections.release());
+            if (encrypted) {
+                channel.pipeline().addLast(TlsGuard.installer(trust, failure -> {
+                    if (!TlsFailures.isAbandoned(failure)) {
+                        logClosing(channel, String.valueOf(TlsFailures.describe(failure)));
+                    }
+                }));
+            }
+            return 1;
+        }
+    }
+}

@@ -1,0 +1,47 @@
+package dev.coracle.etcd.internal.service;
+
+import dev.coracle.Member;
+import dev.coracle.etcd.internal.call.Backend;
+import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.model.State;
+import java.net.URI;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** Keeps this member's client URLs in the replicated state, where the other members find them. */
+public final class Advertiser {
+    private final Backend backend;
+    private volatile List<String> urls = List.of();
+
+    /** Confined to the thread that ticks. */
+    private CompletableFuture<?> attempt = CompletableFuture.completedFuture(true);
+
+    public Advertiser(Backend backend) {
+        this.backend = backend;
+    }
+
+    /** Sets the URLs, once the ports are known. */
+    public void advertise(List<URI> value) {
+        urls = value.stream().map(URI::toString).toList();
+    }
+
+    /** Publishes the URLs unless the state has them. It may lose them again, through a member that does not know this one yet. */
+    public void tick() {
+        long id = backend.raft().id();
+        String text = String.join(",", urls);
+        if (attempt.isDone()
+                && !text.equals(backend.localState().advertisements().get(id))) {
+            List<Long> members =
+                    backend.raft().members().stream().map(Member::id).toList();
+            attempt = backend.propose(new Request.Advertise(id, text, members));
+        }
+    }
+
+    List<String> urlsOf(Member member, State state) {
+        if (member.id() == backend.raft().id()) {
+            return urls;
+        }
+        String text = state.advertisements().get(member.id());
+        return text == null ? List.of() : List.of(text.split(",", -1));
+    }
+}

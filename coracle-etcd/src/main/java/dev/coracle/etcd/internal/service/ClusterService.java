@@ -1,0 +1,63 @@
+package dev.coracle.etcd.internal.service;
+
+import dev.coracle.etcd.internal.call.Backend;
+import dev.coracle.etcd.internal.call.Call;
+import dev.coracle.etcd.internal.call.Errors;
+import dev.coracle.etcd.internal.call.Methods;
+import dev.coracle.etcd.internal.call.Unserved;
+import dev.coracle.etcd.internal.wire.Body;
+import dev.coracle.etcd.internal.wire.Parsers;
+import dev.coracle.etcd.internal.wire.Responses;
+import dev.coracle.store.StoreStatus;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** The services {@code Cluster} and {@code Maintenance}, as far as they only inform. */
+public final class ClusterService {
+    private static final String MAINTENANCE = "etcdserverpb.Maintenance/";
+    private static final long LIST_ALARMS = 0;
+
+    private final Backend backend;
+    private final Advertiser advertiser;
+
+    public ClusterService(Backend backend, Advertiser advertiser) {
+        this.backend = backend;
+        this.advertiser = advertiser;
+    }
+
+    public void addTo(Methods methods) {
+        methods.unary(
+                "etcdserverpb.Cluster/MemberList", Parsers.number("MemberListRequest", "linearizable"), this::members);
+        methods.unary(MAINTENANCE + "Status", bytes -> bytes, (unused, call) -> status());
+        methods.unary(MAINTENANCE + "Alarm", Parsers.number("AlarmRequest", "action"), this::alarms);
+        // Nothing is ever fragmented.
+        methods.unary(MAINTENANCE + "Defragment", bytes -> bytes, (unused, call) -> headerOnly());
+    }
+
+    private CompletableFuture<byte[]> members(long linearizable, Call call) {
+        return (linearizable != 0 ? backend.latestState() : CompletableFuture.completedFuture(backend.localState()))
+                .thenApply(state -> backend.header(state.revision())
+                        .with(Responses.members(backend.raft().members(), member -> advertiser.urlsOf(member, state))));
+    }
+
+    private CompletableFuture<byte[]> status() {
+        return backend.raft().statusAsync().thenApply(raft -> {
+            StoreStatus store = backend.localState().status();
+            List<String> errors =
+                    raft.leader() == 0 ? List.of(String.valueOf(Errors.NO_LEADER.getDescription())) : List.of();
+            return backend.header(store.revision()).with(Responses.status(raft, store, errors));
+        });
+    }
+
+    /** There are never any alarms: a full store refuses growth only while it is full. */
+    private CompletableFuture<byte[]> alarms(long action, Call call) {
+        if (action != LIST_ALARMS) {
+            throw Unserved.status(MAINTENANCE + "Alarm").asRuntimeException();
+        }
+        return headerOnly();
+    }
+
+    private CompletableFuture<byte[]> headerOnly() {
+        return CompletableFuture.completedFuture(backend.header().with(Body.EMPTY));
+    }
+}

@@ -1,0 +1,76 @@
+package dev.coracle.etcd.internal.service;
+
+import dev.coracle.codec.CodecException;
+import dev.coracle.etcd.internal.call.Backend;
+import dev.coracle.etcd.internal.call.Call;
+import dev.coracle.etcd.internal.call.StreamHandler;
+import dev.coracle.etcd.internal.wire.Parser;
+import dev.coracle.etcd.internal.wire.Parsers;
+import dev.coracle.etcd.internal.wire.Responses;
+import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.Request;
+import io.grpc.Status;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.CompletableFuture;
+
+/** A stream of renewals. Several are under way at once, and they are answered in order. */
+final class KeepAliveStream implements StreamHandler {
+    private static final Parser<Long> LEASE_ID = Parsers.number("LeaseKeepAliveRequest", "ID");
+    private static final int MAX_UNANSWERED = 128;
+
+    private final Backend backend;
+    private final Call call;
+    private final Deque<CompletableFuture<byte[]>> unanswered = new ArrayDeque<>();
+    private boolean expectsRequest = true;
+    private boolean halfClosed;
+
+    KeepAliveStream(Backend backend, Call call) {
+        this.backend = backend;
+        this.call = call;
+    }
+
+    @Override
+    public void onRequest(byte[] request) throws CodecException {
+        long id = LEASE_ID.parse(request);
+        // An election must not end the stream: clients would pause all their renewals before they open another.
+        CompletableFuture<byte[]> answer = backend.repeating(() -> backend.propose(new Request.Renew(id)))
+                .thenApply(this::renewed)
+                .exceptionally(LeaseService.ifUnknown(backend, id, 0));
+        expectsRequest = false;
+        unanswered.addLast(answer);
+        call.whenDone(answer, unused -> proceed());
+        proceed();
+    }
+
+    private byte[] renewed(Reply reply) {
+        Reply.OfLease renewed = (Reply.OfLease) reply;
+        // Java's leases may be shorter than a second, and 0 would mean that the lease has ended.
+        long ttlSeconds = Math.max(1, renewed.lease().ttl().toSeconds());
+        return backend.header(renewed.revision())
+                .with(Responses.lease(renewed.lease().id(), ttlSeconds));
+    }
+
+    @Override
+    public void onHalfClose() {
+        halfClosed = true;
+        proceed();
+    }
+
+    @Override
+    public void onReady() {
+        proceed();
+    }
+
+    private void proceed() {
+        while (call.isReady() && !unanswered.isEmpty() && unanswered.getFirst().isDone()) {
+            call.send(unanswered.removeFirst().join());
+        }
+        if (halfClosed && unanswered.isEmpty()) {
+            call.close(Status.OK);
+        } else if (!expectsRequest && unanswered.size() < MAX_UNANSWERED) {
+            expectsRequest = true;
+            call.requestNext();
+        }
+    }
+}

@@ -1,0 +1,84 @@
+package dev.coracle.etcd.internal.service;
+
+import dev.coracle.etcd.internal.call.Backend;
+import dev.coracle.etcd.internal.call.Call;
+import dev.coracle.etcd.internal.call.Methods;
+import dev.coracle.etcd.internal.wire.Parsers;
+import dev.coracle.etcd.internal.wire.Responses;
+import dev.coracle.store.StoreException;
+import dev.coracle.store.internal.client.Failures;
+import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.Request;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/** The service {@code Lease}. */
+public final class LeaseService {
+    private static final String NAME = "etcdserverpb.Lease/";
+
+    /** etcd raises a shorter TTL to this one. */
+    private static final long MIN_TTL_SECONDS = 2;
+
+    private static final long UNKNOWN_LEASE_TTL = -1;
+
+    private final Backend backend;
+
+    public LeaseService(Backend backend) {
+        this.backend = backend;
+    }
+
+    public void addTo(Methods methods) {
+        methods.unary(NAME + "LeaseGrant", Parsers::grant, this::grant);
+        methods.unary(NAME + "LeaseRevoke", Parsers.number("LeaseRevokeRequest", "ID"), this::revoke);
+        methods.unary(NAME + "LeaseTimeToLive", Parsers::inspect, this::timeToLive);
+        methods.unary(NAME + "LeaseLeases", bytes -> bytes, (unused, call) -> list());
+        methods.stream(NAME + "LeaseKeepAlive", call -> new KeepAliveStream(backend, call));
+    }
+
+    private CompletableFuture<byte[]> grant(Parsers.Grant request, Call call) {
+        // The conversion saturates, so the store refuses every TTL that is too large.
+        long ttlMillis = TimeUnit.SECONDS.toMillis(Math.max(MIN_TTL_SECONDS, request.ttlSeconds()));
+        return backend.propose(new Request.Grant(request.id(), ttlMillis)).thenApply(reply -> {
+            Reply.OfLease granted = (Reply.OfLease) reply;
+            return backend.header(granted.revision())
+                    .with(Responses.lease(
+                            granted.lease().id(), granted.lease().ttl().toSeconds()));
+        });
+    }
+
+    private CompletableFuture<byte[]> revoke(long id, Call call) {
+        return backend.propose(new Request.Revoke(id)).thenApply(backend::done);
+    }
+
+    private CompletableFuture<byte[]> timeToLive(Request.Inspect request, Call call) {
+        return backend.requests()
+                .ask(request)
+                .thenApplyAsync(
+                        reply -> {
+                            Reply.OfLease found = (Reply.OfLease) reply;
+                            return backend.header(found.revision()).with(Responses.timeToLive(found.lease()));
+                        },
+                        backend.readers())
+                .exceptionally(ifUnknown(backend, request.id(), UNKNOWN_LEASE_TTL));
+    }
+
+    /** Turns the refusal of an unknown lease into a response with a TTL, and passes other failures on. */
+    static Function<Throwable, byte[]> ifUnknown(Backend backend, long id, long ttlSeconds) {
+        return failure -> {
+            if (!Failures.is(StoreException.Kind.LEASE_NOT_FOUND, failure)) {
+                throw new CompletionException(failure);
+            }
+            return backend.header().with(Responses.lease(id, ttlSeconds));
+        };
+    }
+
+    private CompletableFuture<byte[]> list() {
+        return backend.latestState()
+                .thenApplyAsync(
+                        state -> backend.header(state.revision())
+                                .with(Responses.leases(state.leases().keySet())),
+                        backend.readers());
+    }
+}

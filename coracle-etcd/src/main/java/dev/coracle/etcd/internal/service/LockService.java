@@ -1,0 +1,40 @@
+package dev.coracle.etcd.internal.service;
+
+import com.google.protobuf.ByteString;
+import dev.coracle.etcd.internal.call.Backend;
+import dev.coracle.etcd.internal.call.Call;
+import dev.coracle.etcd.internal.call.Methods;
+import dev.coracle.etcd.internal.wire.Body;
+import dev.coracle.etcd.internal.wire.Parsers;
+import dev.coracle.etcd.internal.wire.Responses;
+import dev.coracle.store.Op;
+import dev.coracle.store.Span;
+import java.util.concurrent.CompletableFuture;
+
+/** The service {@code Lock}. */
+public final class LockService {
+    private static final String NAME = "v3lockpb.Lock/";
+
+    private final Backend backend;
+
+    public LockService(Backend backend) {
+        this.backend = backend;
+    }
+
+    public void addTo(Methods methods) {
+        methods.unary(NAME + "Lock", Parsers::candidacy, this::lock);
+        methods.unary(NAME + "Unlock", Parsers.bytes("UnlockRequest", "key"), this::unlock);
+    }
+
+    private CompletableFuture<byte[]> lock(Parsers.Candidacy request, Call call) {
+        return new Contender(backend, call, request, false)
+                .run()
+                .thenApply(won -> backend.header(won.revision())
+                        .with(Responses.locked(won.place().key())));
+    }
+
+    private CompletableFuture<byte[]> unlock(ByteString key, Call call) {
+        return backend.runOnce(Op.all(Op.delete(Span.of(key))))
+                .thenApply(result -> backend.header(result.revision()).with(Body.EMPTY));
+    }
+}

@@ -1,0 +1,212 @@
+package dev.coracle.etcd.internal.watch;
+
+import dev.coracle.codec.CodecException;
+import dev.coracle.etcd.internal.call.Backend;
+import dev.coracle.etcd.internal.call.Call;
+import dev.coracle.etcd.internal.call.Errors;
+import dev.coracle.etcd.internal.call.StreamHandler;
+import dev.coracle.etcd.internal.wire.Body;
+import dev.coracle.etcd.internal.wire.Parsers;
+import dev.coracle.etcd.internal.wire.Responses;
+import dev.coracle.etcd.internal.wire.WatchRequest;
+import dev.coracle.store.internal.model.State;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Semaphore;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The watches of one stream. It reads events and takes requests only while the client keeps up, so a slow client costs no
+ * memory and delays nobody. The watches outlive the client's half-close.
+ */
+public final class WatchStream implements StreamHandler {
+    private static final int PROGRESS_TICKS = 5;
+
+    /** How many pages are read before the event loop turns to other work. */
+    private static final int PAGES_PER_PASS = 64;
+
+    private record Response(long revision, Body body) {}
+
+    private final Backend backend;
+    private final Call call;
+    private final Semaphore places;
+    private final Map<Long, Watcher> watchers = new HashMap<>();
+
+    /** The watches that may have events to read, in the order of their turns. */
+    private final Set<Watcher> due = new LinkedHashSet<>();
+
+    /** The responses for one page, one request or one round of notifications. Nothing is added until they are sent. */
+    private final Deque<Response> outbox = new ArrayDeque<>();
+
+    private @Nullable WatchRequest request;
+    private boolean passScheduled;
+    private long nextId;
+    private int ticks;
+    private boolean progressRequested;
+
+    /** All streams share {@code places}, one for each watch that the server may still create. */
+    public WatchStream(Backend backend, Call call, Semaphore places) {
+        this.backend = backend;
+        this.call = call;
+        this.places = places;
+        call.whenEnded(() -> List.copyOf(watchers.values()).forEach(this::remove));
+    }
+
+    @Override
+    public void onRequest(byte[] bytes) throws CodecException {
+        WatchRequest parsed = Parsers.watch(bytes);
+        call.whenDone(backend.startedState(), unused -> {
+            request = parsed;
+            schedulePass();
+        });
+    }
+
+    @Override
+    public void onReady() {
+        schedulePass();
+    }
+
+    @Override
+    public void onTick() {
+        if (++ticks % PROGRESS_TICKS == 0 && flush()) {
+            State state = backend.feed().state();
+            for (Watcher watcher : watchers.values()) {
+                if (watcher.endPeriod(state)) {
+                    add(state, Responses.events(watcher.id, List.of(), false));
+                }
+            }
+            schedulePass();
+        }
+    }
+
+    private void schedulePass() {
+        if (!passScheduled) {
+            passScheduled = true;
+            call.execute(this::pass);
+        }
+    }
+
+    /** One pass sees one state, so that no report of progress is behind an event that was sent before it. */
+    private void pass() {
+        passScheduled = false;
+        State state = backend.feed().state();
+        for (int pages = Math.min(due.size(), PAGES_PER_PASS); pages > 0 && flush(); pages--) {
+            advance(due.iterator().next(), state);
+        }
+        WatchRequest taken = request;
+        if (taken != null && flush()) {
+            request = null;
+            serve(taken, state);
+            call.requestNext();
+        }
+        if (progressRequested && flush()) {
+            maybeReportProgress(state);
+        }
+        if (flush() && !due.isEmpty()) {
+            schedulePass();
+        }
+    }
+
+    /** Sends what the client has room for, and returns whether it has room for more. */
+    private boolean flush() {
+        while (call.isReady()) {
+            Response next = outbox.pollFirst();
+            if (next == null) {
+                return true;
+            }
+            call.send(backend.header(next.revision).with(next.body));
+        }
+        return false;
+    }
+
+    private void add(State state, Body body) {
+        outbox.addLast(new Response(state.revision(), body));
+    }
+
+    private void advance(Watcher watcher, State state) {
+        due.remove(watcher);
+        Cursor.Page page = watcher.cursor.read(state);
+        if (page == null) {
+            remove(watcher);
+            add(state, Responses.watchCanceled(watcher.id, state.history().oldest()));
+            return;
+        }
+        watcher.responses(page).forEach(body -> add(state, body));
+        if (!watcher.cursor.maybeWait()) {
+            due.add(watcher);
+        }
+    }
+
+    private void serve(WatchRequest taken, State state) {
+        if (taken instanceof WatchRequest.Create create) {
+            add(state, create(create, state));
+        } else if (taken instanceof WatchRequest.Cancel cancel) {
+            Watcher watcher = watchers.get(cancel.id());
+            if (watcher != null) {
+                remove(watcher);
+                add(state, Responses.watchCanceled(watcher.id, 0));
+            }
+        } else if (taken instanceof WatchRequest.Progress) {
+            progressRequested = true;
+        }
+    }
+
+    private Body create(WatchRequest.Create options, State state) {
+        if (options.start() < 0) {
+            return Responses.watchRefused(String.valueOf(Errors.COMPACTED.getDescription()));
+        } else if (options.span().isEmpty()) {
+            return Responses.watchRefused("mvcc: watcher range is empty");
+        } else if (options.id() != 0 && watchers.containsKey(options.id())) {
+            return Responses.watchRefused("mvcc: duplicate watch ID provided on the WatchStream");
+        }
+        int weight = Watcher.weightOf(options.span());
+        if (!places.tryAcquire(weight)) {
+            return Responses.watchRefused(String.valueOf(Errors.TOO_MANY_REQUESTS.getDescription()));
+        }
+        long id = options.id() == 0 ? unusedId() : options.id();
+        long start = options.start() == 0 ? state.revision() + 1 : options.start();
+        Cursor cursor = new Cursor(backend.feed(), options.span(), start, state, call, () -> wake(id));
+        Watcher watcher = new Watcher(id, options, cursor);
+        watchers.put(id, watcher);
+        due.add(watcher);
+        return Responses.watchCreated(id);
+    }
+
+    private long unusedId() {
+        while (watchers.containsKey(nextId)) {
+            nextId++;
+        }
+        return nextId++;
+    }
+
+    private void wake(long id) {
+        // The watch may have been canceled meanwhile, and its id given to another.
+        Watcher watcher = watchers.get(id);
+        if (watcher != null && !watcher.cursor.isWaiting()) {
+            due.add(watcher);
+            schedulePass();
+        }
+    }
+
+    private void remove(Watcher watcher) {
+        watchers.remove(watcher.id);
+        due.remove(watcher);
+        watcher.cursor.close();
+        places.release(Watcher.weightOf(watcher.cursor.span()));
+    }
+
+    private void maybeReportProgress(State state) {
+        if (watchers.values().stream().anyMatch(watcher -> watcher.startsAfter(state.revision() + 1))) {
+            // As in etcd, the request is dropped: the client would resume that watch before its start.
+            progressRequested = false;
+        } else if (watchers.values().stream().allMatch(watcher -> watcher.cursor.hasReached(state))) {
+            progressRequested = false;
+            add(state, Responses.events(Responses.NO_WATCH, List.of(), false));
+        }
+    }
+}

@@ -1,0 +1,27 @@
+package dev.coracle.etcd.internal.wire;
+
+import dev.coracle.codec.Codec;
+import dev.coracle.codec.Presence;
+import dev.coracle.codec.ProtobufReader;
+import dev.coracle.codec.ProtobufWriter;
+import java.io.IOException;
+
+/** The fields of a message that the server writes. They are stated twice, to count and to write, and must be the same each time. */
+@FunctionalInterface
+public interface Body {
+    Body EMPTY = out -> {};
+
+    Codec<Body> CODEC = new Codec<>(Presence.IMPLICIT) {
+        @Override
+        protected void write(Body body, ProtobufWriter out) throws IOException {
+            body.writeTo(out);
+        }
+
+        @Override
+        protected Body read(ProtobufReader in) {
+            throw new UnsupportedOperationException("the server only writes responses");
+        }
+    };
+
+    void writeTo(ProtobufWriter out) throws IOException;
+}

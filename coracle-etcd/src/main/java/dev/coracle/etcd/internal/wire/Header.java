@@ -1,0 +1,23 @@
+package dev.coracle.etcd.internal.wire;
+
+import dev.coracle.codec.ProtobufWriter;
+import java.io.IOException;
+
+/** The {@code ResponseHeader}, with which every response begins. */
+public record Header(long clusterId, long memberId, long revision, long term) implements Body {
+    @Override
+    public void writeTo(ProtobufWriter out) throws IOException {
+        out.uint64(1, clusterId);
+        out.uint64(2, memberId);
+        out.int64(3, revision);
+        out.uint64(4, term);
+    }
+
+    /** Encodes the response that has this header, followed by other fields. */
+    public byte[] with(Body rest) {
+        return CODEC.encode(out -> {
+            out.message(1, CODEC, this);
+            rest.writeTo(out);
+        });
+    }
+}

@@ -1,0 +1,63 @@
+package dev.coracle.etcd.internal.wire;
+
+import dev.coracle.codec.Codec;
+import dev.coracle.codec.CodecException;
+import dev.coracle.codec.Presence;
+import dev.coracle.codec.ProtobufReader;
+import dev.coracle.codec.ProtobufWriter;
+import dev.coracle.store.Op;
+import dev.coracle.store.internal.wire.OpFormat;
+
+/**
+ * A request for keys. A single operation is a transaction of one.
+ *
+ * @param serializable whether it only reads, and the member's own state will do
+ */
+public record KvRequest(Op.Txn txn, boolean serializable) {
+    private static final int SERIALIZABLE = 7;
+    private static final Schema RANGE = new Schema("RangeRequest").number(SERIALIZABLE, "serializable");
+    private static final Schema OPERATION = new Schema("RequestOp").bytes(1, "request_range");
+
+    /** Finds whether all operations of a transaction are serializable ranges. */
+    private static final Codec<Boolean> ALL_SERIALIZABLE = new Codec<>(Presence.IMPLICIT) {
+        @Override
+        protected Boolean read(ProtobufReader in) throws CodecException {
+            boolean all = true;
+            for (int number = in.next(); number != 0; number = in.next()) {
+                if (all && (number == 2 || number == 3)) {
+                    all = in.message(OPERATION, "TxnRequest's operation")
+                            .message(1, RANGE)
+                            .flag(SERIALIZABLE);
+                } else {
+                    in.skip();
+                }
+            }
+            return all;
+        }
+
+        @Override
+        protected void write(Boolean value, ProtobufWriter out) {
+            throw new UnsupportedOperationException("the server only reads TxnRequest");
+        }
+    };
+
+    public static KvRequest parseRange(byte[] bytes) throws CodecException {
+        return new KvRequest(
+                Op.all(OpFormat.GET.decode(bytes)), RANGE.decode(bytes).flag(SERIALIZABLE));
+    }
+
+    public static KvRequest parsePut(byte[] bytes) throws CodecException {
+        return new KvRequest(Op.all(OpFormat.PUT.decode(bytes)), false);
+    }
+
+    public static KvRequest parseDelete(byte[] bytes) throws CodecException {
+        return new KvRequest(Op.all(OpFormat.DELETE.decode(bytes)), false);
+    }
+
+    public static KvRequest parseTxn(byte[] bytes) throws CodecException {
+        Op.Txn txn = OpFormat.TXN.decode(bytes);
+        // Unlike in etcd, conditions alone are linearizable: nobody has asked for less.
+        boolean hasOperations = !txn.success().isEmpty() || !txn.failure().isEmpty();
+        return new KvRequest(txn, hasOperations && ALL_SERIALIZABLE.decode(bytes));
+    }
+}

@@ -1,0 +1,108 @@
+package dev.coracle.etcd.internal.wire;
+
+import com.google.protobuf.ByteString;
+import dev.coracle.codec.CodecException;
+import dev.coracle.store.Span;
+import dev.coracle.store.internal.model.Request;
+import org.jspecify.annotations.Nullable;
+
+/** Reads etcd's requests, except those of {@link KvRequest}. */
+public final class Parsers {
+    /** A {@code LeaseGrantRequest}. */
+    public record Grant(long id, long ttlSeconds) {}
+
+    /** A {@code LockRequest} or a {@code CampaignRequest}. */
+    public record Candidacy(ByteString name, long lease, ByteString value) {}
+
+    /** A {@code LeaderKey}, which proves a place in an election. */
+    public record LeaderKey(ByteString name, ByteString key, long createRevision, long lease) {}
+
+    /** A {@code ProclaimRequest} or a {@code ResignRequest}. */
+    public record Proclamation(@Nullable LeaderKey leader, ByteString value) {}
+
+    private static final ByteString LOWEST_KEY = ByteString.copyFrom(new byte[1]);
+
+    private static final Schema GRANT =
+            new Schema("LeaseGrantRequest").number(1, "TTL").number(2, "ID");
+    private static final Schema INSPECT =
+            new Schema("LeaseTimeToLiveRequest").number(1, "ID").number(2, "keys");
+    private static final Schema CANDIDACY =
+            new Schema("request").bytes(1, "name").number(2, "lease").bytes(3, "value");
+    private static final Schema PROCLAMATION =
+            new Schema("request").bytes(1, "leader").bytes(2, "value");
+    private static final Schema LEADER_KEY = new Schema("LeaderKey")
+            .bytes(1, "name")
+            .bytes(2, "key")
+            .number(3, "rev")
+            .number(4, "lease");
+    private static final Schema WATCH = new Schema("WatchRequest")
+            .bytes(1, "create_request")
+            .bytes(2, "cancel_request")
+            .bytes(3, "progress_request");
+    private static final Schema WATCH_CANCEL = new Schema("WatchCancelRequest").number(1, "watch_id");
+    private static final Schema WATCH_CREATE = new Schema("WatchCreateRequest")
+            .bytes(1, "key")
+            .bytes(2, "range_end")
+            .number(3, "start_revision")
+            .number(4, "progress_notify")
+            .constants(5, "filters")
+            .number(6, "prev_kv")
+            .number(7, "watch_id")
+            .number(8, "fragment");
+
+    private Parsers() {}
+
+    /** For a message of which only the first field counts, a number. */
+    public static Parser<Long> number(String message, String field) {
+        Schema schema = new Schema(message).number(1, field);
+        return bytes -> schema.decode(bytes).number(1);
+    }
+
+    /** For a message of which only the first field counts, some bytes. */
+    public static Parser<ByteString> bytes(String message, String field) {
+        Schema schema = new Schema(message).bytes(1, field);
+        return bytes -> schema.decode(bytes).bytes(1);
+    }
+
+    public static Grant grant(byte[] bytes) throws CodecException {
+        Schema.Values values = GRANT.decode(bytes);
+        return new Grant(values.number(2), values.number(1));
+    }
+
+    public static Request.Inspect inspect(byte[] bytes) throws CodecException {
+        Schema.Values values = INSPECT.decode(bytes);
+        return new Request.Inspect(values.number(1), values.flag(2));
+    }
+
+    public static Candidacy candidacy(byte[] bytes) throws CodecException {
+        Schema.Values values = CANDIDACY.decode(bytes);
+        return new Candidacy(values.bytes(1), values.number(2), values.bytes(3));
+    }
+
+    public static Proclamation proclamation(byte[] bytes) throws CodecException {
+        Schema.Values values = PROCLAMATION.decode(bytes);
+        Schema.Values key = values.message(1, LEADER_KEY);
+        return new Proclamation(
+                values.hasBytes(1) ? new LeaderKey(key.bytes(1), key.bytes(2), key.number(3), key.number(4)) : null,
+                values.bytes(2));
+    }
+
+    public static WatchRequest watch(byte[] bytes) throws CodecException {
+        Schema.Values values = WATCH.decode(bytes);
+        if (values.hasBytes(1)) {
+            Schema.Values create = values.message(1, WATCH_CREATE);
+            return new WatchRequest.Create(
+                    new Span(create.bytes(1).isEmpty() ? LOWEST_KEY : create.bytes(1), create.bytes(2)),
+                    create.number(3),
+                    create.number(7),
+                    !create.includes(5, 0),
+                    !create.includes(5, 1),
+                    create.flag(6),
+                    create.flag(4),
+                    create.flag(8));
+        } else if (values.hasBytes(2)) {
+            return new WatchRequest.Cancel(values.message(2, WATCH_CANCEL).number(1));
+        }
+        return values.hasBytes(3) ? new WatchRequest.Progress() : new WatchRequest.Unknown();
+    }
+}

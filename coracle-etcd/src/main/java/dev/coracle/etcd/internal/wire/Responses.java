@@ -1,0 +1,143 @@
+package dev.coracle.etcd.internal.wire;
+
+import com.google.protobuf.ByteString;
+import dev.coracle.Member;
+import dev.coracle.RaftStatus;
+import dev.coracle.store.Event;
+import dev.coracle.store.KeyValue;
+import dev.coracle.store.Lease;
+import dev.coracle.store.Result;
+import dev.coracle.store.StoreStatus;
+import dev.coracle.store.internal.wire.ResultFormat;
+import java.util.List;
+import java.util.function.Function;
+
+/** The fields of etcd's responses that follow the header. */
+public final class Responses {
+    /** The id in a response that is about no single watch. */
+    public static final long NO_WATCH = -1;
+
+    /** The version of etcd whose API is served. Clients choose features by it. */
+    private static final String VERSION = "3.6.0";
+
+    private Responses() {}
+
+    /** The response to a range, a put, a deletion or a transaction. */
+    public static Body result(Result result) {
+        return out -> ResultFormat.writeBody(result, out);
+    }
+
+    /** The response to a grant or a renewal. */
+    public static Body lease(long id, long ttlSeconds) {
+        return out -> {
+            out.int64(2, id);
+            out.int64(3, ttlSeconds);
+        };
+    }
+
+    public static Body timeToLive(Lease lease) {
+        return out -> {
+            lease(lease.id(), lease.remaining().toSeconds()).writeTo(out);
+            out.int64(4, lease.ttl().toSeconds());
+            for (ByteString key : lease.keys()) {
+                out.byteString(5, key);
+            }
+        };
+    }
+
+    public static Body leases(Iterable<Long> ids) {
+        return out -> {
+            for (long id : ids) {
+                out.message(2, Body.CODEC, status -> status.int64(1, id));
+            }
+        };
+    }
+
+    public static Body locked(ByteString key) {
+        return out -> out.byteString(2, key);
+    }
+
+    public static Body elected(Parsers.LeaderKey leader) {
+        return out -> out.message(2, Body.CODEC, key -> {
+            key.byteString(1, leader.name());
+            key.byteString(2, leader.key());
+            key.int64(3, leader.createRevision());
+            key.int64(4, leader.lease());
+        });
+    }
+
+    public static Body leader(KeyValue entry) {
+        return out -> out.message(2, ResultFormat.ENTRY, entry);
+    }
+
+    public static Body members(List<Member> members, Function<Member, List<String>> clientUrls) {
+        return out -> {
+            for (Member member : members) {
+                out.message(2, Body.CODEC, fields -> {
+                    fields.uint64(1, member.id());
+                    fields.string(2, "coracle-" + Long.toUnsignedString(member.id()));
+                    fields.string(3, "coracle://" + member.address());
+                    fields.strings(4, clientUrls.apply(member));
+                    fields.bool(5, member.role() == Member.Role.LEARNER);
+                });
+            }
+        };
+    }
+
+    public static Body status(RaftStatus raft, StoreStatus store, List<String> errors) {
+        boolean learner = raft.members().stream()
+                .anyMatch(member -> member.id() == raft.id() && member.role() == Member.Role.LEARNER);
+        return out -> {
+            out.string(2, VERSION);
+            out.int64(3, store.liveBytes() + store.historyBytes());
+            out.uint64(4, raft.leader());
+            out.uint64(5, raft.commit());
+            out.uint64(6, raft.term());
+            out.uint64(7, raft.applied());
+            out.strings(8, errors);
+            out.int64(9, store.liveBytes());
+            out.bool(10, learner);
+            out.string(11, VERSION);
+            out.int64(12, store.limits().liveBytes());
+        };
+    }
+
+    public static Body watchCreated(long id) {
+        return out -> {
+            out.int64(2, id);
+            out.bool(3, true);
+        };
+    }
+
+    public static Body watchRefused(String reason) {
+        return out -> {
+            watchCreated(NO_WATCH).writeTo(out);
+            out.bool(4, true);
+            out.string(6, reason);
+        };
+    }
+
+    /** Ends a watch: at the client's request if {@code compactedRevision} is 0, and otherwise because it is behind that one. */
+    public static Body watchCanceled(long id, long compactedRevision) {
+        return out -> {
+            out.int64(2, id);
+            out.bool(4, true);
+            out.int64(5, compactedRevision);
+        };
+    }
+
+    /**
+     * Events of a watch. Without any, it reports the progress up to the header's revision.
+     *
+     * @param continued whether the next response is another fragment of this one
+     */
+    public static Body events(long id, List<Event> events, boolean continued) {
+        return out -> {
+            out.int64(2, id);
+            out.bool(7, continued);
+            for (Event event : events) {
+                out.message(11, ResultFormat.EVENT, event);
+            }
+        };
+    }
+}

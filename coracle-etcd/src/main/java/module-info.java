@@ -1,0 +1,12 @@
+/** Serves etcd's v3 gRPC API from a member of a store. */
+module dev.coracle.etcd {
+    requires transitive dev.coracle.store;
+    requires io.grpc.netty;
+    requires io.netty.common;
+    requires io.netty.transport;
+    requires org.pcollections;
+    requires org.slf4j;
+    requires static transitive org.jspecify;
+
+    exports dev.coracle.etcd;
+}

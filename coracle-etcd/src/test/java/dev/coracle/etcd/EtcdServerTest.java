@@ -1,0 +1,128 @@
+package dev.coracle.etcd;
+
+import static dev.coracle.etcd.RawClient.RANGE;
+import static dev.coracle.etcd.RawClient.WATCH;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.coracle.TlsFiles;
+import dev.coracle.store.Store;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class EtcdServerTest extends Served {
+    private static final String MAINTENANCE = "etcdserverpb.Maintenance/";
+    private static final String NO_LEADER = "UNAVAILABLE: etcdserver: no leader";
+
+    @Test
+    void statusNamesTheVersionAndTheLeader() {
+        Fields status = client.call(MAINTENANCE + "Status");
+        assertThat(status.text(2)).isEqualTo("3.6.0");
+        assertThat(status.number(4)).isEqualTo(store.member().orElseThrow().id());
+        assertThat(client.call(MAINTENANCE + "Alarm").messages(2)).isEmpty();
+        client.call(MAINTENANCE + "Defragment");
+    }
+
+    @Test
+    void callsThatAreNotServedNameTheAlternative() {
+        assertThat(client.failure("etcdserverpb.KV/RangeStream"))
+                .startsWith("UNIMPLEMENTED")
+                .contains("use Range");
+        assertThat(client.failure("etcdserverpb.Auth/UserAdd"))
+                .startsWith("UNIMPLEMENTED")
+                .contains("certificates");
+        assertThat(client.failure("etcdserverpb.Cluster/MemberRemove")).contains("coracle cluster remove");
+        assertThat(client.failure(MAINTENANCE + "Snapshot")).contains("coracle cluster backup");
+        assertThat(client.failure(MAINTENANCE + "Alarm", 1, 2)).startsWith("UNIMPLEMENTED");
+    }
+
+    @Test
+    void wrongSettingsAreRefused() throws IOException {
+        for (String url :
+                List.of("127.0.0.1:1", "http://host", "unix://host:1", "http://host:1/path", "http://host:99999")) {
+            assertThatThrownBy(() -> EtcdServer.builder(url)).hasMessageContainingAll(url, "http://host:port");
+        }
+        assertThatThrownBy(() -> EtcdServer.builder("https://127.0.0.1:0").start(store))
+                .hasMessageContaining("tls(");
+        String taken = server.urls().get(0).toString();
+        assertThatThrownBy(() -> EtcdServer.builder(taken).start(store))
+                .isInstanceOf(IOException.class)
+                .hasMessageContaining(taken);
+        try (Store connected = Store.connect(store.member().orElseThrow().raftAddress())) {
+            assertThatThrownBy(() -> EtcdServer.builder(Members.ANY_PORT).start(connected))
+                    .hasMessageContaining("Store.start");
+        }
+    }
+
+    @Test
+    void membersListEachOtherAndWithoutALeaderOnlyServeWhatNeedsNone() throws Exception {
+        try (Store first = Members.found();
+                Store second = Members.join(first);
+                EtcdServer near = EtcdServer.builder(Members.ANY_PORT)
+                        .tick(Duration.ofMillis(20))
+                        .start(first);
+                EtcdServer far = EtcdServer.builder(Members.ANY_PORT)
+                        .advertise("http://far.example:2379")
+                        .start(second);
+                RawClient plain = new RawClient(near);
+                RawClient strict = new RawClient(near).requiringLeader();
+                RawClient other = new RawClient(far)) {
+            Members.until(() -> plain.call("etcdserverpb.Cluster/MemberList").messages(2).stream()
+                    .anyMatch(
+                            member -> member.set().hasField(4) && member.text(4).equals("http://far.example:2379")));
+            plain.call(RawClient.PUT, 1, "k", 2, "v");
+            RawClient.Exchange needsLeader = strict.open(WATCH).send(1, Fields.of(1, "k"));
+            RawClient.Exchange atStopped = other.open(WATCH).send(1, Fields.of(1, "k"));
+            atStopped.next();
+
+            second.member().orElseThrow().close();
+            assertThat(atStopped.end()).startsWith("UNAVAILABLE");
+            assertThat(needsLeader.end()).isEqualTo(NO_LEADER);
+            assertThat(strict.failure(RANGE, 1, "k")).isEqualTo(NO_LEADER);
+            assertThat(plain.call(RANGE, 1, "k", 7, true).message(2).text(5)).isEqualTo("v");
+            assertThat(plain.call(RawClient.TXN, 2, Fields.of(1, Fields.of(1, "k", 7, true)))
+                            .flag(2))
+                    .isTrue();
+        }
+    }
+
+    @Test
+    void tlsAdmitsOnlyClientsWithATrustedCertificate(@TempDir Path folder) throws Exception {
+        Path own = keyStore(folder, "server");
+        Path friend = keyStore(folder, "friend");
+        try (EtcdServer secure = EtcdServer.builder("https://127.0.0.1:0")
+                        .tls(files(own, friend))
+                        .start(store);
+                RawClient trusted = new RawClient(secure, files(friend, own).channel());
+                RawClient stranger = new RawClient(secure, files(own, own).channel());
+                RawClient anonymous = new RawClient(secure, files(null, own).channel());
+                RawClient unencrypted = new RawClient(secure)) {
+            assertThat(trusted.failure(RANGE, 1, "k")).startsWith("OK");
+            assertThat(List.of(stranger, anonymous, unencrypted))
+                    .allMatch(refused -> refused.failure(RANGE, 1, "k").startsWith("UNAVAILABLE"));
+        }
+    }
+
+    private static TlsFiles files(Path certificate, Path authority) throws IOException {
+        TlsFiles.Builder files = TlsFiles.builder(authority).password("changeit");
+        return (certificate == null ? files : files.certificate(certificate, certificate)).read();
+    }
+
+    private static Path keyStore(Path folder, String name) throws Exception {
+        Path file = folder.resolve(name + ".p12");
+        List<String> command = new ArrayList<>(List.of(
+                Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
+                "-J-XX:TieredStopAtLevel=1",
+                "-keystore",
+                file.toString()));
+        command.addAll(List.of(
+                ("-genkeypair -keyalg EC -storepass changeit -ext san=ip:127.0.0.1 -dname CN=" + name).split(" ")));
+        assertThat(new ProcessBuilder(command).start().waitFor()).isZero();
+        return file;
+    }
+}
