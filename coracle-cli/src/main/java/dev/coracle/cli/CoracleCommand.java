@@ -19,7 +19,7 @@ import picocli.CommandLine.Spec;
             "Environment:",
             "  CORACLE_LOG   what is logged to the standard error: a level (debug), or",
             "                levels of loggers (dev.coracle.node=debug,io.grpc=info)",
-            "  CORACLE_...   options of memstore, and of commands that ask members:",
+            "  CORACLE_...   options of memstore, store, and commands that ask members:",
             "                --data-dir is also CORACLE_DATA_DIR",
         })
 final class CoracleCommand implements Runnable {

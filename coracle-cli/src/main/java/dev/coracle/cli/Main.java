@@ -9,6 +9,7 @@ import dev.coracle.commands.WalCommand;
 import dev.coracle.examples.demo.Demo;
 import dev.coracle.examples.memstore.Memstore;
 import dev.coracle.examples.memstore.MemstoreInspector;
+import dev.coracle.examples.memstore.StoreCommand;
 import dev.coracle.examples.raftexample.Raftexample;
 import java.io.PrintStream;
 import java.io.PrintWriter;
@@ -29,6 +30,7 @@ public final class Main {
         // These start processes of this program, so they are told where this begins.
         COMMANDS.put("demo", () -> new Demo(Main.class.getName()));
         COMMANDS.put("memstore", () -> new Memstore(Logging::setLevels));
+        COMMANDS.put("store", () -> new StoreCommand(Logging::setLevels));
         COMMANDS.put("cluster", ClusterCommand::new);
         COMMANDS.put("describe", () -> new DescribeCommand(MemstoreInspector.create()));
         COMMANDS.put("wal", WalCommand::new);

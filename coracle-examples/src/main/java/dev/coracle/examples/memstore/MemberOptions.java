@@ -2,31 +2,28 @@ package dev.coracle.examples.memstore;
 
 import static java.util.stream.Collectors.joining;
 
-import dev.coracle.CommandRefusedException;
 import dev.coracle.Member;
-import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
 import dev.coracle.TlsFiles;
-import dev.coracle.codec.Dialect;
 import dev.coracle.commands.DurationConverter;
 import dev.coracle.examples.DirectoryConverter;
 import dev.coracle.examples.memstore.MemstoreConfig.Concern;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.ArgGroup;
-import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.TypeConversionException;
 
-/** The options of {@code memstore} that are about its member, and the member that they make. */
-final class MemberOptions {
+/** The options of a member that {@code memstore} and {@code store} have in common. */
+abstract class MemberOptions {
     private static final Logger LOGGER = LoggerFactory.getLogger(Memstore.class);
+
+    private final String command;
 
     @Option(
             names = "--raft-addr",
@@ -49,14 +46,14 @@ final class MemberOptions {
             converter = DirectoryConverter.class,
             paramLabel = "DIR",
             description =
-                    "Where everything is kept, never wiped; default: memstore-data/HOST-PORT, those of --raft-addr.")
+                    "Where everything is kept, never wiped; default: ${COMMAND-NAME}-data/HOST-PORT, those of --raft-addr.")
     private @Nullable Path dataDirectory;
 
     @Option(
             names = "--config",
             paramLabel = "FILE",
             description =
-                    "A file in TOML. Its table [memstore] has options of this command; outside of it stand settings as"
+                    "A file in TOML. Its table [${COMMAND-NAME}] has options of this command; outside of it stand settings as"
                             + " in raftify's common_raftnode_config.toml, the same for all members: tick_interval, election_tick,"
                             + " heartbeat_tick, snapshot_interval, cluster_id.")
     private @Nullable Path configFile;
@@ -72,13 +69,6 @@ final class MemberOptions {
             paramLabel = "N",
             description = "How many entries before a snapshot are kept for members that are behind; default: 5000.")
     private @Nullable Integer catchUpEntries;
-
-    @Option(
-            names = "--older-members",
-            description =
-                    "Others may run a version before client sessions, or this one may go back to it: snapshots are"
-                            + " written as such versions read them. No released version needs this.")
-    private boolean olderMembers;
 
     @Option(
             names = "--cluster-name",
@@ -120,32 +110,10 @@ final class MemberOptions {
     private @Nullable Duration requestTimeout;
 
     @Option(
-            names = "--max-entry-bytes",
-            paramLabel = "N",
-            defaultValue = "1048576",
-            description = "How long a value may be, about; the same for all members; default: ${DEFAULT-VALUE}.")
-    private int maxEntryBytes;
-
-    @Option(
-            names = "--max-state-bytes",
-            paramLabel = "N",
-            description = "How much memory the entries may take before values are refused; default: 2/5 of the heap.")
-    private @Nullable Long maxStateBytes;
-
-    @Option(
             names = "--segment-bytes",
             paramLabel = "N",
             description = "The size of the log's files; default: 64000000.")
     private @Nullable Integer segmentBytes;
-
-    @Option(
-            names = "--dialect",
-            paramLabel = "native|raft-rs",
-            converter = Dialects.class,
-            completionCandidates = DialectNames.class,
-            description = "Whose protocol a new cluster speaks: our own, or raftify's, so that nodes of the Rust"
-                    + " framework can be members too; default: native. With --peer-addr it is that cluster's.")
-    private @Nullable Dialect dialect;
 
     /** How an empty folder becomes a member. */
     private static final class Origin {
@@ -211,8 +179,8 @@ final class MemberOptions {
                 description = "The certificates of which one must have signed those of the other members.")
         private Path authorities = Path.of("");
 
-        TlsFiles read() throws IOException {
-            TlsFiles.Builder files = TlsFiles.builder(authorities)
+        TlsFiles read(Path trusted) throws IOException {
+            TlsFiles.Builder files = TlsFiles.builder(trusted)
                     .certificate(certificate, key == null ? certificate : key)
                     .password(System.getenv().getOrDefault("CORACLE_KEY_PASSWORD", ""));
             return (passwordFile == null ? files : files.passwordFile(passwordFile)).read();
@@ -228,55 +196,45 @@ final class MemberOptions {
                     "With --cert: others may do what their certificates say, as members, clients or administrators.")
     private boolean certificateRoles;
 
-    /** The dialects that the framework runs, by the names that people write. */
-    private static final class DialectNames extends ArrayList<String> {
-        private static final long serialVersionUID = 1L;
-
-        DialectNames() {
-            super(List.of("native", "raft-rs"));
-        }
+    /** The command names the default folder, and the table in the file of settings */
+    MemberOptions(String command) {
+        this.command = command;
     }
 
-    private static final class Dialects implements ITypeConverter<Dialect> {
-        @Override
-        public Dialect convert(String text) {
-            return switch (text) {
-                case "native" -> Dialect.NATIVE;
-                case "raft-rs" -> Dialect.RAFT_RS;
-                default -> throw new TypeConversionException('"' + text + "\" must be native or raft-rs");
-            };
-        }
-    }
-
-    /** A member with these options, around its state machine. */
-    RaftBuilder<MapCommand, Boolean, HashStore> builder(HashStore store, MemstoreConfig config)
-            throws ConfigException, IOException {
+    /** Reads the files that the options name, and returns what gives the options to a member. */
+    final Consumer<RaftBuilder<?, ?, ?>> settings(MemstoreConfig config) throws ConfigException, IOException {
         refuseUnsupported(config);
         config.warnings().forEach(LOGGER::warn);
-        HostPort raftHost = HostPort.parse("--raft-addr", raftAddress);
-        RaftBuilder<MapCommand, Boolean, HashStore> builder = Raft.builder(store, MapCommand.CODEC, MapCommand.RESULT)
-                .settingNames(this::typedName)
-                .raftAddress(raftHost.toString())
-                .dataDirectory(directory())
+        String listening = HostPort.parse("--raft-addr", raftAddress).toString();
+        String advertised = advertisedAddress == null
+                ? listening
+                : HostPort.parse("--advertise-addr", advertisedAddress).toString();
+        TlsFiles tls = certificates == null ? null : certificates.read(certificates.authorities);
+        Consumer<RaftBuilder<?, ?, ?>> chosen = chooseOrigin(advertised);
+        return builder -> {
+            builder.settingNames(this::typedName).raftAddress(listening);
+            if (advertisedAddress != null) {
+                builder.advertiseAddress(advertised);
+            }
+            if (tls != null) {
+                builder.tls(tls);
+            }
+            configure(builder, config);
+            chosen.accept(builder);
+        };
+    }
+
+    private void configure(RaftBuilder<?, ?, ?> builder, MemstoreConfig config) {
+        builder.dataDirectory(directory())
                 .tickInterval(config.tickInterval())
                 .electionTicks(config.electionTicks())
                 .heartbeatTicks(config.heartbeatTicks())
                 .snapshotInterval(config.snapshotInterval())
                 .clusterName(clusterName == null ? config.clusterName() : clusterName)
-                .olderMembers(olderMembers)
-                // Deletions and conditions came with level 2.
-                .commandLevel(command -> command instanceof Change ? 2 : 0)
                 .requireData(requireData)
                 .priority(priority)
-                .maxEntryBytes(maxEntryBytes)
                 .learner(learner)
-                .certificateRoles(certificateRoles)
-                .formatter(Object::toString)
-                .snapshotFormatter(map -> map.pin().size() + " values");
-        builder.commandCheck(command -> check(command, store));
-        if (certificates != null) {
-            builder.tls(certificates.read());
-        }
+                .certificateRoles(certificateRoles);
         if (requestTimeout != null) {
             builder.requestTimeout(requestTimeout);
         }
@@ -289,14 +247,6 @@ final class MemberOptions {
         if (segmentBytes != null) {
             builder.segmentBytes(segmentBytes);
         }
-        if (dialect != null) {
-            builder.dialect(dialect);
-        }
-        String advertised = raftHost.toString();
-        if (advertisedAddress != null) {
-            advertised = HostPort.parse("--advertise-addr", advertisedAddress).toString();
-            builder.advertiseAddress(advertised);
-        }
         skippedEntries.forEach(builder::skipEntry);
         if (ignoreCluster != null) {
             builder.ignoreCluster(ignoreCluster);
@@ -304,42 +254,36 @@ final class MemberOptions {
         if (replaces != null) {
             builder.replaces(replaces);
         }
-        chooseOrigin(builder, advertised);
-        return builder;
     }
 
     private void refuseUnsupported(MemstoreConfig config) throws ConfigException {
+        String table = "[" + command + "]";
         if (certificates == null) {
-            config.requireNone(Concern.SECURITY, "nothing would be encrypted: set cert, key and cacert in [memstore]");
+            config.requireNone(Concern.SECURITY, "nothing would be encrypted: set cert, key and cacert in " + table);
         }
         if (dataDirectory == null) {
-            config.requireNone(Concern.DATA, "the data would be in " + directory() + ": set data_dir in [memstore]");
+            config.requireNone(Concern.DATA, "the data would be in " + directory() + ": set data_dir in " + table);
         }
         if (origin == null && !requireData) {
             config.requireNone(
                     Concern.MEMBERSHIP,
-                    "an empty member would begin its own cluster: set peer_addr or cluster_config in [memstore]");
+                    "an empty member would begin its own cluster: set peer_addr or cluster_config in " + table);
         }
     }
 
-    private void check(MapCommand command, HashStore store) {
-        if (olderMembers && command instanceof Change) {
-            throw new CommandRefusedException(
-                    "members of an older version know no deletions and conditions: restart this"
-                            + " one without --older-members when all are upgraded");
-        }
-        // Before the heap is full: while a member restores a snapshot, it has the state twice.
-        long most = maxStateBytes == null ? Runtime.getRuntime().maxMemory() / 5 * 2 : maxStateBytes;
-        long used = store.pin().heapBytes();
-        if (command.value() != null && used >= most) {
-            throw new CommandRefusedException("the state takes " + used + " bytes of memory, at most " + most
-                    + " are allowed: delete entries, or raise --max-state-bytes and the heap");
-        }
+    /** The member's certificate with other authorities, or with its own if none are given; null if it has no certificate. */
+    final @Nullable TlsFiles certificateTrusting(@Nullable Path authorities) throws IOException {
+        return certificates == null
+                ? null
+                : certificates.read(authorities == null ? certificates.authorities : authorities);
     }
 
-    /** How large a command may be. */
-    int maxEntryBytes() {
-        return maxEntryBytes;
+    final boolean usesCertificateRoles() {
+        return certificateRoles;
+    }
+
+    final @Nullable Duration requestTimeout() {
+        return requestTimeout;
     }
 
     /** Where the member keeps everything. */
@@ -375,21 +319,22 @@ final class MemberOptions {
         };
     }
 
-    private void chooseOrigin(RaftBuilder<MapCommand, Boolean, HashStore> builder, String advertised)
-            throws ConfigException {
+    private Consumer<RaftBuilder<?, ?, ?>> chooseOrigin(String advertised) throws ConfigException {
         if (origin == null) {
-            builder.bootstrap();
+            return RaftBuilder::bootstrap;
         } else if (origin.peerAddress != null) {
-            builder.join(HostPort.parse("--peer-addr", origin.peerAddress).toString());
+            String peer = HostPort.parse("--peer-addr", origin.peerAddress).toString();
+            return builder -> builder.join(peer);
         } else if (origin.companions != null) {
             if (origin.companions.isEmpty()) {
                 throw new IllegalArgumentException(
                         "--companions: has no address; give host:port, or leave the option out");
             }
-            builder.bootstrap(origin.companions.stream()
+            String[] companions = origin.companions.stream()
                     .map(companion ->
                             HostPort.parse("--companions", companion.strip()).toString())
-                    .toArray(String[]::new));
+                    .toArray(String[]::new);
+            return builder -> builder.bootstrap(companions);
         } else if (origin.clusterFile != null) {
             List<Member> members = ClusterFile.read(origin.clusterFile);
             if (members.stream().noneMatch(member -> member.address().equals(advertised))) {
@@ -398,8 +343,9 @@ final class MemberOptions {
                                 + " is no member of " + origin.clusterFile + ", must be one of "
                                 + members.stream().map(Member::address).collect(joining(", ")));
             }
-            builder.members(members);
+            return builder -> builder.members(members);
         }
+        return builder -> {};
     }
 
     private Path defaultDirectory(HostPort raftHost) {
@@ -409,6 +355,6 @@ final class MemberOptions {
         }
         // Brackets and colons mean something to shells, and to other systems' file names.
         String name = raftHost.host().replace(':', '_') + "-" + raftHost.port();
-        return Path.of("memstore-data", name);
+        return Path.of(command + "-data", name);
     }
 }

@@ -94,10 +94,10 @@ record MemstoreConfig(
             Stream.concat(SETTINGS.stream(), WITHOUT_EFFECT.stream()).toList();
 
     /** Reads a file; besides these settings it may have a table with options, which {@link SettingsFile} reads. */
-    static TomlTable top(Path file) throws ConfigException {
+    static TomlTable top(Path file, String optionsTable) throws ConfigException {
         return TomlTable.read(
                 file,
-                Stream.of(TABLES, KEYS, List.of(SettingsFile.TABLE))
+                Stream.of(TABLES, KEYS, List.of(optionsTable))
                         .flatMap(List::stream)
                         .toList());
     }

@@ -11,14 +11,16 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 
-/** Options of {@code memstore} from the environment, and from the file that {@code --config} names. */
+/**
+ * Options of {@code memstore} or {@code store} from the environment, and from the file that {@code --config} names. There
+ * they are in the table with the command's name, each without the dashes before it and with underscores for the others.
+ */
 final class SettingsFile extends OptionsFromEnvironment {
-    /** The table of the file that has them, each without the dashes before it and with underscores for the others. */
-    static final String TABLE = "memstore";
-
     /** The keys for which an empty value means the default. Elsewhere it is probably a template that was not filled in. */
     private static final Set<String> MAY_BE_EMPTY = Set.of(
             "web_server",
+            "listen_client_urls",
+            "advertise_client_urls",
             "advertise_addr",
             "ignore_cluster",
             "replaces",
@@ -35,7 +37,7 @@ final class SettingsFile extends OptionsFromEnvironment {
     private @Nullable ConfigException failure;
     private @Nullable TomlTable options;
 
-    /** The file's settings outside of {@link #TABLE}. */
+    /** The file's settings outside of the command's table. */
     MemstoreConfig config() throws ConfigException {
         if (failure != null) {
             throw failure;
@@ -53,7 +55,7 @@ final class SettingsFile extends OptionsFromEnvironment {
             return super.more(command, known);
         }
         try {
-            TomlTable top = MemstoreConfig.top(Path.of(file));
+            TomlTable top = MemstoreConfig.top(Path.of(file), command.name());
             options = optionsIn(top, command);
             config = MemstoreConfig.read(top);
         } catch (InvalidPathException e) {
@@ -87,7 +89,7 @@ final class SettingsFile extends OptionsFromEnvironment {
                 .filter(key -> !key.equals("config"))
                 .toList();
         try {
-            return top.table(TABLE, keys);
+            return top.table(command.name(), keys);
         } catch (ConfigException e) {
             throw refusal(command, e);
         }

@@ -85,11 +85,11 @@ final class StoreRoutes {
         String condition = condition(context);
         MapCommand command =
                 value != null && condition == null ? new Insert(key, value) : new Change(key, value, condition);
-        if (command instanceof Change && api.raft().dialect() != Dialect.NATIVE) {
+        if (command instanceof Change && api.map().dialect() != Dialect.NATIVE) {
             throw new HttpResponseException(
                     409, "the nodes of raftify in this cluster know no deletions and conditions");
         }
-        api.answer(context, () -> api.raft().propose(command), done -> {
+        api.answer(context, () -> api.map().propose(command), done -> {
             if (done) {
                 HttpText.plain(context, "OK");
             } else {

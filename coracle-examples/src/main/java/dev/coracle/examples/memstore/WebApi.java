@@ -24,6 +24,7 @@ import io.javalin.http.NotFoundResponse;
 import io.javalin.router.Endpoint;
 import io.javalin.util.JavalinLogger;
 import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.binder.MeterBinder;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmInfoMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
@@ -129,18 +130,22 @@ final class WebApi implements AutoCloseable {
     /** What clients append to get past caches. */
     private static final Pattern CACHE_BUSTER = Pattern.compile("_=[0-9]+");
 
-    private static final String REQUESTS =
-            "The requests are PUT /store/{key} with the value as the body, PUT /store/{key}/{value}, with a slash in"
+    private static final String MAP_REQUESTS =
+            "PUT /store/{key} with the value as the body, PUT /store/{key}/{value}, with a slash in"
                     + " the value as %2F; DELETE /store/{key};"
-                    + " GET /store, /store/{key}, /leader, /peers, /debug, /digest, /metrics, /health/live, /health/ready;"
-                    + " POST /snapshot, /leave, /leave_joint, /campaign, /transfer_leader/{id},"
-                    + " /demote/{term}/{leader_id}, /log/{levels}";
+                    + " GET /store, /store/{key}, /digest; ";
+
+    private static final String MEMBER_REQUESTS = "GET /leader, /peers, /debug, /metrics, /health/live, /health/ready;"
+            + " POST /snapshot, /leave, /leave_joint, /campaign, /transfer_leader/{id},"
+            + " /demote/{term}/{leader_id}, /log/{levels}";
 
     private final JvmGcMetrics garbageCollections = new JvmGcMetrics();
     private final Semaphore requests;
     private final Javalin javalin;
     private final WebSettings settings;
-    private volatile @Nullable Raft<MapCommand, Boolean, HashStore> raft;
+    private final boolean servesMap;
+    private volatile @Nullable Raft<?, ?, ?> raft;
+    private volatile @Nullable Raft<MapCommand, Boolean, HashStore> map;
     private volatile @Nullable MonitoringEndpoints monitoring;
     private volatile @Nullable StatusPage statusPage;
 
@@ -149,7 +154,8 @@ final class WebApi implements AutoCloseable {
         JavalinLogger.enabled = false;
     }
 
-    private WebApi(HostPort address, WebSettings settings) {
+    private WebApi(HostPort address, WebSettings settings, boolean servesMap) {
+        this.servesMap = servesMap;
         this.settings = settings;
         requests = new Semaphore(settings.maxRequests());
         javalin = Javalin.create(this::configure);
@@ -162,8 +168,17 @@ final class WebApi implements AutoCloseable {
      * @throws IOException if it cannot listen there
      */
     static WebApi start(HostPort address, WebSettings settings) throws IOException {
+        return start(address, settings, true);
+    }
+
+    /** The same with only the requests about the member itself, for one that has another state machine. */
+    static WebApi startWithoutMap(HostPort address, WebSettings settings) throws IOException {
+        return start(address, settings, false);
+    }
+
+    private static WebApi start(HostPort address, WebSettings settings, boolean servesMap) throws IOException {
         try {
-            return new WebApi(address, settings);
+            return new WebApi(address, settings, servesMap);
         } catch (RuntimeException e) {
             // Javalin wraps what the bind threw, more than once, and is stopped already.
             throw new IOException(address + ": " + root(e).getMessage(), e);
@@ -186,11 +201,23 @@ final class WebApi implements AutoCloseable {
      * @param observer the one that it was built with
      */
     void serve(Raft<MapCommand, Boolean, HashStore> member, HashStore store, MemberObserver observer) {
+        map = member;
+        serveMember(
+                member,
+                observer,
+                registry -> Gauge.builder(
+                                "memstore_state_bytes",
+                                store,
+                                state -> state.pin().heapBytes())
+                        .description("About how much memory the entries take; --max-state-bytes limits it")
+                        .register(registry));
+    }
+
+    /** The same for a member with any state machine, whose metrics {@code stateMeters} has. */
+    void serveMember(Raft<?, ?, ?> member, MemberObserver observer, MeterBinder stateMeters) {
         PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
         new RaftMetrics(member, observer).bindTo(registry);
-        Gauge.builder("memstore_state_bytes", store, map -> map.pin().heapBytes())
-                .description("About how much memory the entries take; --max-state-bytes limits it")
-                .register(registry);
+        stateMeters.bindTo(registry);
         List.of(
                         new JvmInfoMetrics(),
                         new JvmMemoryMetrics(),
@@ -261,7 +288,11 @@ final class WebApi implements AutoCloseable {
     private void routes(RoutesConfig routes) {
         routes.beforeMatched(WebApi::refuseOtherSites);
         routes.beforeMatched(WebApi::refuseMisleadingParts);
-        new StoreRoutes(this).addTo(routes);
+        if (servesMap) {
+            new StoreRoutes(this).addTo(routes);
+            answerReads(routes, "/digest", this::digest);
+        }
+        String served = "The requests are " + (servesMap ? MAP_REQUESTS : "") + MEMBER_REQUESTS;
         answerReads(routes, "/leader", this::leader);
         answerReads(routes, "/leader_id", this::leader);
         answerReads(routes, "/peers", context -> HttpText.json(context, peers()));
@@ -269,7 +300,6 @@ final class WebApi implements AutoCloseable {
                 routes,
                 "/debug",
                 context -> HttpText.json(context, raft().status().toJson()));
-        answerReads(routes, "/digest", this::digest);
         answerReads(routes, StatusPage.PAGE, this::show);
         answerReads(routes, StatusPage.DATA, this::show);
         routes.post("/cluster/{id}/{action}", this::show);
@@ -287,12 +317,12 @@ final class WebApi implements AutoCloseable {
                 (refusal, context) -> HttpText.plain(
                         context.status(404),
                         "there is no " + context.method() + " " + HttpText.abbreviated(context.path()) + ". "
-                                + REQUESTS));
+                                + served));
         routes.exception(MethodNotAllowedResponse.class, (refusal, context) -> {
             String allowed = String.join(", ", refusal.getDetails().values());
             HttpText.plain(
                     context.status(405).header("Allow", allowed),
-                    context.path() + " takes " + allowed + ", not " + context.method() + ". " + REQUESTS);
+                    context.path() + " takes " + allowed + ", not " + context.method() + ". " + served);
         });
         routes.exception(
                 HttpResponseException.class,
@@ -380,9 +410,9 @@ final class WebApi implements AutoCloseable {
         read(
                 context,
                 HashStore::pin,
-                map -> HttpText.json(
+                texts -> HttpText.json(
                         context,
-                        "{\"applied\":" + applied + ",\"entries\":" + map.size() + ",\"sha256\":\"" + sha256(map)
+                        "{\"applied\":" + applied + ",\"entries\":" + texts.size() + ",\"sha256\":\"" + sha256(texts)
                                 + "\"}"));
     }
 
@@ -474,7 +504,7 @@ final class WebApi implements AutoCloseable {
 
     /** Reads the state. */
     <T> void read(Context context, Consistency consistency, Function<HashStore, T> query, Consumer<T> onDone) {
-        answer(context, () -> raft().read(consistency, query, READ_TIMEOUT), onDone);
+        answer(context, () -> map().read(consistency, query, READ_TIMEOUT), onDone);
     }
 
     /** What a part of a query asks for; linearizable if it is empty. */
@@ -512,9 +542,16 @@ final class WebApi implements AutoCloseable {
                 future.whenComplete((value, failure) -> requests.release()).thenAccept(onDone));
     }
 
-    /** The member, once it has started. */
-    Raft<MapCommand, Boolean, HashStore> raft() {
-        Raft<MapCommand, Boolean, HashStore> member = raft;
+    /** The member with the map, once it has started. */
+    Raft<MapCommand, Boolean, HashStore> map() {
+        return started(map);
+    }
+
+    private Raft<?, ?, ?> raft() {
+        return started(raft);
+    }
+
+    private static <T> T started(@Nullable T member) {
         if (member == null) {
             throw new HttpResponseException(503, "this member is still starting; ask again in a moment");
         }

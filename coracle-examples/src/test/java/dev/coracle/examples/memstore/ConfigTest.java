@@ -258,7 +258,7 @@ class ConfigTest {
     }
 
     private static MemstoreConfig read(Path file) throws ConfigException {
-        return MemstoreConfig.read(MemstoreConfig.top(file));
+        return MemstoreConfig.read(MemstoreConfig.top(file, "memstore"));
     }
 
     private Path file(String text) throws IOException {

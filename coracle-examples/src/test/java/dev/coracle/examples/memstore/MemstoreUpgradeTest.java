@@ -210,7 +210,7 @@ class MemstoreUpgradeTest {
 
     private RaftBuilder<MapCommand, Boolean, HashStore> builder(int id) throws Exception {
         return CommandLine.populateCommand(
-                        new MemberOptions(),
+                        new MapOptions(),
                         "--raft-addr=" + addresses.get(id - 1),
                         "--data-dir=" + folder.resolve("m" + id))
                 .builder(new HashStore(), MemstoreConfig.DEFAULT)

@@ -39,7 +39,7 @@ class SettingsFileTest {
         SettingsFile settings = (SettingsFile) spec.preprocessor();
         try {
             command.parseArgs(all.toArray(String[]::new));
-            ((MemberOptions) spec.mixins().get("member").userObject()).builder(new HashStore(), settings.config());
+            ((MapOptions) spec.mixins().get("member").userObject()).builder(new HashStore(), settings.config());
             return "";
         } catch (ParameterException | ConfigException | IllegalArgumentException e) {
             return settings.withSources(e.getMessage());

@@ -1,0 +1,135 @@
+package dev.coracle.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.coracle.etcd.internal.call.BytesMarshaller;
+import dev.coracle.store.Store;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor.MethodType;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(120)
+class StoreCommandTest {
+    private static final Pattern READY =
+            Pattern.compile("store ready: id 1, raft (\\S+), web (\\S+), etcd http://(\\S+), data .*");
+
+    @TempDir
+    Path folder;
+
+    private String refusal(int status, String... options) {
+        StringWriter err = new StringWriter();
+        String[] arguments = Stream.concat(
+                        Stream.of("store", "--raft-addr=127.0.0.1:0", "--data-dir=" + folder.resolve("data")),
+                        Stream.of(options))
+                .toArray(String[]::new);
+        assertThat(Main.run(new PrintWriter(new StringWriter()), new PrintWriter(err, true), arguments))
+                .isEqualTo(status);
+        assertThat(folder.resolve("data")).doesNotExist();
+        return err.toString();
+    }
+
+    @Test
+    void wrongOptionsAreRefusedBeforeTheMemberStarts() throws IOException {
+        assertThat(refusal(2, "--listen-client-urls=127.0.0.1:2379"))
+                .startsWith("--listen-client-urls: \"127.0.0.1:2379\" must be");
+        assertThat(refusal(2, "--listen-client-urls=https://127.0.0.1:0")).contains("give --cert");
+        assertThat(refusal(2, "--advertise-client-urls=http://host:1")).contains("without --listen-client-urls");
+        assertThat(refusal(2, "--client-cacert=ca.pem")).contains("https");
+        assertThat(refusal(2, "--max-state-bytes=-1")).contains("must not be negative");
+        Path file = Files.writeString(folder.resolve("a.toml"), "store.listen_client_urls = ['nowhere']");
+        assertThat(refusal(2, "--config=" + file)).contains("store.listen_client_urls");
+    }
+
+    @Test
+    void aTakenPortIsReportedBeforeTheMemberStarts() throws IOException {
+        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            assertThat(refusal(1, "--listen-client-urls=http://127.0.0.1:" + taken.getLocalPort()))
+                    .startsWith("store: cannot listen: --listen-client-urls: ");
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void servesJavaEtcdAndMetricsUntilItIsTold() throws Exception {
+        Process process = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        Main.class.getName(),
+                        "store",
+                        "--raft-addr=127.0.0.1:0",
+                        "--web-server=127.0.0.1:0",
+                        "--listen-client-urls=http://127.0.0.1:0",
+                        "--data-dir=" + folder.resolve("data"),
+                        "--exit-with-parent")
+                .redirectError(folder.resolve("log").toFile())
+                .start();
+        try (BufferedReader out = process.inputReader()) {
+            Matcher ready = READY.matcher(out.readLine());
+            assertThat(ready.matches()).isTrue();
+            try (Store store = Store.builder()
+                    .requestTimeout(Duration.ofSeconds(60))
+                    .connect(client -> client.addresses(ready.group(1)))) {
+                store.counter("c").add(12_345);
+            }
+            assertThat(range(ready.group(3), "counter:c")).contains("12345");
+            try (InputStream metrics =
+                    URI.create(ready.group(2) + "/metrics").toURL().openStream()) {
+                assertThat(metrics).asString(StandardCharsets.UTF_8).contains("coracle_store_keys 1.0");
+            }
+            process.getOutputStream().close();
+            assertThat(process.waitFor()).isZero();
+        } finally {
+            process.destroyForcibly();
+        }
+    }
+
+    /** The bytes of etcd's response for one short key. */
+    private static String range(String address, String key) throws Exception {
+        ManagedChannel channel = Grpc.newChannelBuilder(address, InsecureChannelCredentials.create())
+                .build();
+        try {
+            ClientCall<byte[], byte[]> call = channel.newCall(
+                    BytesMarshaller.method("etcdserverpb.KV/Range", MethodType.UNARY), CallOptions.DEFAULT);
+            CompletableFuture<byte[]> response = new CompletableFuture<>();
+            call.start(
+                    new ClientCall.Listener<>() {
+                        @Override
+                        public void onMessage(byte[] message) {
+                            response.complete(message);
+                        }
+                    },
+                    new Metadata());
+            call.request(1);
+            call.sendMessage(("\n" + (char) key.length() + key).getBytes(StandardCharsets.ISO_8859_1));
+            call.halfClose();
+            return new String(response.get(), StandardCharsets.ISO_8859_1);
+        } finally {
+            channel.shutdownNow();
+        }
+    }
+}

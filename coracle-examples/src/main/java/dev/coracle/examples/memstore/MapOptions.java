@@ -1,0 +1,104 @@
+package dev.coracle.examples.memstore;
+
+import dev.coracle.CommandRefusedException;
+import dev.coracle.Raft;
+import dev.coracle.RaftBuilder;
+import dev.coracle.codec.Dialect;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.TypeConversionException;
+
+/** The options of {@code memstore} that are about its member, and the member that they make. */
+final class MapOptions extends MemberOptions {
+    @Option(
+            names = "--older-members",
+            description =
+                    "Others may run a version before client sessions, or this one may go back to it: snapshots are"
+                            + " written as such versions read them. No released version needs this.")
+    private boolean olderMembers;
+
+    @Option(
+            names = "--max-entry-bytes",
+            paramLabel = "N",
+            defaultValue = "1048576",
+            description = "How long a value may be, about; the same for all members; default: ${DEFAULT-VALUE}.")
+    private int maxEntryBytes;
+
+    @Option(
+            names = "--max-state-bytes",
+            paramLabel = "N",
+            description = "How much memory the entries may take before values are refused; default: 2/5 of the heap.")
+    private @Nullable Long maxStateBytes;
+
+    @Option(
+            names = "--dialect",
+            paramLabel = "native|raft-rs",
+            converter = Dialects.class,
+            completionCandidates = DialectNames.class,
+            description = "Whose protocol a new cluster speaks: our own, or raftify's, so that nodes of the Rust"
+                    + " framework can be members too; default: native. With --peer-addr it is that cluster's.")
+    private @Nullable Dialect dialect;
+
+    /** The dialects that the framework runs, by the names that people write. */
+    private static final class DialectNames extends ArrayList<String> {
+        private static final long serialVersionUID = 1L;
+
+        DialectNames() {
+            super(List.of("native", "raft-rs"));
+        }
+    }
+
+    private static final class Dialects implements ITypeConverter<Dialect> {
+        @Override
+        public Dialect convert(String text) {
+            return switch (text) {
+                case "native" -> Dialect.NATIVE;
+                case "raft-rs" -> Dialect.RAFT_RS;
+                default -> throw new TypeConversionException('"' + text + "\" must be native or raft-rs");
+            };
+        }
+    }
+
+    MapOptions() {
+        super("memstore");
+    }
+
+    /** A member with these options, around its state machine. */
+    RaftBuilder<MapCommand, Boolean, HashStore> builder(HashStore store, MemstoreConfig config)
+            throws ConfigException, IOException {
+        RaftBuilder<MapCommand, Boolean, HashStore> builder = Raft.builder(store, MapCommand.CODEC, MapCommand.RESULT);
+        settings(config).accept(builder);
+        builder.olderMembers(olderMembers)
+                // Deletions and conditions came with level 2.
+                .commandLevel(command -> command instanceof Change ? 2 : 0)
+                .commandCheck(command -> check(command, store))
+                .maxEntryBytes(maxEntryBytes)
+                .formatter(Object::toString)
+                .snapshotFormatter(map -> map.pin().size() + " values");
+        return dialect == null ? builder : builder.dialect(dialect);
+    }
+
+    private void check(MapCommand command, HashStore store) {
+        if (olderMembers && command instanceof Change) {
+            throw new CommandRefusedException(
+                    "members of an older version know no deletions and conditions: restart this"
+                            + " one without --older-members when all are upgraded");
+        }
+        // Before the heap is full: while a member restores a snapshot, it has the state twice.
+        long most = maxStateBytes == null ? Runtime.getRuntime().maxMemory() / 5 * 2 : maxStateBytes;
+        long used = store.pin().heapBytes();
+        if (command.value() != null && used >= most) {
+            throw new CommandRefusedException("the state takes " + used + " bytes of memory, at most " + most
+                    + " are allowed: delete entries, or raise --max-state-bytes and the heap");
+        }
+    }
+
+    /** How large a command may be. */
+    int maxEntryBytes() {
+        return maxEntryBytes;
+    }
+}
