@@ -16,6 +16,7 @@
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-etcd</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-examples</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-commands</artifactId></dependency>
+    <dependency><groupId>dev.coracle</groupId><artifactId>coracle-store</artifactId></dependency>
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>

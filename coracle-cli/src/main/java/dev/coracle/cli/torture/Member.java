@@ -145,16 +145,11 @@ final class Member {
 
     /** Makes it stand still. */
     void pause() throws ShellException, InterruptedException {
-        signal("STOP");
+        Shell.signal("STOP", process.pid());
     }
 
     /** Lets it go on. */
     void resume() throws ShellException, InterruptedException {
-        signal("CONT");
-    }
-
-    private void signal(String signal) throws ShellException, InterruptedException {
-        // A shell knows it by itself; a program of that name is not everywhere.
-        Shell.run("sh", "-c", "kill -" + signal + " " + process.pid());
+        Shell.signal("CONT", process.pid());
     }
 }

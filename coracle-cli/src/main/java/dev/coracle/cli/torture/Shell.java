@@ -21,6 +21,12 @@ final class Shell {
         }
     }
 
+    /** Sends a process the signal of a name, such as {@code STOP}. */
+    static void signal(String signal, long pid) throws ShellException, InterruptedException {
+        // A shell knows it by itself; a program of that name is not everywhere.
+        run("sh", "-c", "kill -" + signal + " " + pid);
+    }
+
     /**
      * Runs a program to its end, for half a minute at most, and returns what it printed.
      *

@@ -7,12 +7,9 @@ import dev.coracle.cli.torture.Shell.ShellException;
 import dev.coracle.examples.ThisProgram;
 import dev.coracle.examples.demo.MemstoreProcess;
 import dev.coracle.examples.demo.Web;
-import dev.coracle.testkit.history.CheckResult;
-import dev.coracle.testkit.history.HistoryPicture;
 import dev.coracle.testkit.history.KeyValueMap;
 import dev.coracle.testkit.history.LinearizabilityChecker;
 import dev.coracle.testkit.history.Outcome;
-import dev.coracle.testkit.history.Verdict;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,7 +27,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A run: members are started, tortured, left in peace, and judged. */
-final class Torture {
+final class Torture implements Run {
     private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
     private static final Duration CALM_TIMEOUT = Duration.ofMinutes(2);
     private static final int READ_ATTEMPTS = 10;
@@ -85,7 +82,21 @@ final class Torture {
             @Nullable String confined) {}
 
     /** Something that had to hold, whether it did, and what was found. */
-    record Check(String what, boolean held, String found) {}
+    record Check(String what, boolean held, String found) {
+        /** A check of so many cases. Without any it fails, since it has shown nothing. */
+        static Check of(String what, int cases, String unit, List<String> violations) {
+            if (violations.isEmpty()) {
+                return new Check(what, cases > 0, String.format(Locale.ROOT, "%,d %s", cases, unit));
+            }
+            List<String> first = violations.subList(0, Math.min(SHOWN, violations.size()));
+            return new Check(what, false, violations.size() + " times not: " + String.join("; ", first));
+        }
+
+        /** Its line in a report. */
+        String line() {
+            return String.format(Locale.ROOT, "  %-44s %s   %s", what, held ? "ok" : "FAILED", found);
+        }
+    }
 
     /** What was asked for cannot be had on this machine. */
     static final class NotHereException extends Exception {
@@ -102,17 +113,13 @@ final class Torture {
         this.out = out;
     }
 
-    /** Kills what runs; for the end of a process that has no time for more. */
-    void kill() {
+    @Override
+    public void kill() {
         members.forEach(member -> member.process().kill());
     }
 
-    /**
-     * Runs, and returns what was checked.
-     *
-     * @throws NotHereException if a fault that was asked for by name cannot be had here
-     */
-    List<Check> run() throws IOException, ShellException, InterruptedException, NotHereException {
+    @Override
+    public List<Check> run() throws IOException, ShellException, InterruptedException, NotHereException {
         // In an upgrade somebody joins.
         int most = options.older == null ? options.nodes : options.nodes + 1;
         Lab lab = Lab.build(options.folder, most, options.confined, options.isLying);
@@ -414,18 +421,11 @@ final class Torture {
     }
 
     private void judge(Recorder recorder, Nemesis nemesis) throws IOException {
-        CheckResult<KeyValueMap.Input<Long, String>, @Nullable Object> result =
-                LinearizabilityChecker.check(new KeyValueMap<>(), recorder.history());
-        boolean isRight = result.verdict() == Verdict.LINEARIZABLE;
-        String found = result.toString();
-        if (result.wrongPart().isPresent()) {
-            say("");
-            say("%s", found);
-            Path picture = options.folder.resolve("history.html");
-            Files.writeString(picture, HistoryPicture.html(result.wrongPart().orElseThrow()));
-            found = "they are not; drawn in " + picture;
-        }
-        check("the clients' histories are linearizable", isRight, found);
+        checks.add(Histories.judge(
+                "the clients' histories are linearizable",
+                LinearizabilityChecker.check(new KeyValueMap<>(), recorder.history()),
+                options.folder.resolve("history.html"),
+                out));
         check(
                 "no member ended by itself",
                 nemesis.endsByThemselves().isEmpty(),
@@ -459,9 +459,7 @@ final class Torture {
         say("  %-44s %,8d", "operations of which nothing is known", recorder.count(Outcome.UNKNOWN));
         recorder.reasons().forEach((reason, times) -> say("    %-120s %,8d", reason, times));
         say("  %-44s %8s", "longest without an acknowledged write", text(Duration.ofNanos(recorder.longestGapNanos())));
-        for (Check check : checks) {
-            say("  %-44s %s   %s", check.what, check.held ? "ok" : "FAILED", check.found);
-        }
+        checks.forEach(check -> out.accept(check.line()));
         say("");
     }
 
@@ -493,7 +491,8 @@ final class Torture {
         return Duration.ofNanos(System.nanoTime() - beginNanos);
     }
 
-    private static String text(Duration duration) {
+    /** A duration as reports have it. */
+    static String text(Duration duration) {
         return String.format(Locale.ROOT, "%.1f s", duration.toMillis() / 1e3);
     }
 

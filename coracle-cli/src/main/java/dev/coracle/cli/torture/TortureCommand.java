@@ -111,6 +111,20 @@ public final class TortureCommand implements Callable<Integer> {
                             + " told so until all are upgraded.")
     private boolean withOlderMembers;
 
+    @Option(
+            names = "--store",
+            description =
+                    "Instead of memstores: members of a store, 3 by default, and processes that hold its locks and lead its"
+                            + " elections. All are killed and paused, and write to a resource that checks tokens.")
+    private boolean isOfStore;
+
+    @Option(
+            names = StoreProcesses.PART,
+            hidden = true,
+            arity = "1..3",
+            description = "This process is a member or a holder of a tortured store.")
+    private @Nullable List<String> part;
+
     @Option(names = INSIDE, hidden = true, description = "This process is in namespaces of its own.")
     private boolean isInside;
 
@@ -147,11 +161,19 @@ public final class TortureCommand implements Callable<Integer> {
         require(older == null || faults == null, "--faults: cannot be given with --upgrade-from, which brings its own");
         require(!withOlderMembers || older != null, "--older-members: needs --upgrade-from");
         require(older == null || Files.isRegularFile(older), "--upgrade-from: " + older + " is no file");
+        require(
+                !isOfStore || (faults == null && !isLying && older == null),
+                "--store: cannot be given with --faults, --lying-disk or --upgrade-from");
         if (seed == null) {
             seed = ThreadLocalRandom.current().nextLong(1_000_000);
         }
         try {
-            if (isInside || confined != null) {
+            if (part != null) {
+                StoreProcesses.play(part, this::print);
+                return CommandLine.ExitCode.OK;
+            }
+            // Signals need no namespaces.
+            if (isInside || confined != null || isOfStore) {
                 return torture();
             }
             List<String> unshare = unshare();
@@ -240,19 +262,19 @@ public final class TortureCommand implements Callable<Integer> {
     private int torture() throws IOException, InterruptedException {
         long chosen = seed == null ? 0 : seed;
         Path where = folder();
-        Torture torture = new Torture(
-                new Torture.Options(
-                        time(),
-                        nodes == null ? (int) Math.floorMod(chosen, 3L) + 3 : nodes,
-                        chosen,
-                        faults(),
-                        isLying,
-                        older == null ? null : older.toRealPath(),
-                        withOlderMembers,
-                        where,
-                        mainClass,
-                        confined),
-                this::print);
+        int defaultNodes = isOfStore ? 3 : (int) Math.floorMod(chosen, 3L) + 3;
+        Torture.Options asked = new Torture.Options(
+                time(),
+                nodes == null ? defaultNodes : nodes,
+                chosen,
+                faults(),
+                isLying,
+                older == null ? null : older.toRealPath(),
+                withOlderMembers,
+                where,
+                mainClass,
+                confined);
+        Run torture = isOfStore ? new StoreTorture(asked, this::print) : new Torture(asked, this::print);
         Thread main = Thread.currentThread();
         Signals.onStop(main::interrupt);
         if (isInside) {
@@ -285,7 +307,8 @@ public final class TortureCommand implements Callable<Integer> {
         }
     }
 
-    private static void endWithInput(InputStream in, Thread main) {
+    /** Interrupts a thread when an input ends. */
+    static void endWithInput(InputStream in, Thread main) {
         Thread watch = new Thread(
                 () -> {
                     try {
@@ -321,6 +344,7 @@ public final class TortureCommand implements Callable<Integer> {
                         : " --faults "
                                 + String.join(
                                         ",", faults.stream().map(Fault::name).toList()))
+                + (isOfStore ? " --store" : "")
                 + (isLying ? " --lying-disk" : "")
                 + (older == null ? "" : " --upgrade-from " + older)
                 + (withOlderMembers ? " --older-members" : "");

@@ -1,0 +1,27 @@
+package dev.coracle.cli.torture;
+
+import dev.coracle.cli.torture.Torture.Check;
+import dev.coracle.testkit.history.CheckResult;
+import dev.coracle.testkit.history.HistoryPicture;
+import dev.coracle.testkit.history.Verdict;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.function.Consumer;
+
+/** Puts the verdict on a history into a report. */
+final class Histories {
+    private Histories() {}
+
+    /** The check of a result. The wrong part of a history is printed, and drawn in the file {@code picture}. */
+    static Check judge(String what, CheckResult<?, ?> result, Path picture, Consumer<String> out) throws IOException {
+        String found = result.toString();
+        if (result.wrongPart().isPresent()) {
+            out.accept("");
+            out.accept(found);
+            Files.writeString(picture, HistoryPicture.html(result.wrongPart().orElseThrow()));
+            found = "not linearizable; drawn in " + picture;
+        }
+        return new Check(what, result.verdict() == Verdict.LINEARIZABLE, found);
+    }
+}

@@ -1,0 +1,127 @@
+package dev.coracle.cli.torture;
+
+import dev.coracle.store.Hold;
+import dev.coracle.store.HoldLostException;
+import dev.coracle.store.Span;
+import dev.coracle.store.Store;
+import dev.coracle.store.Watch;
+import java.io.BufferedReader;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * What a holder's process runs. It contends for a lock and an election, writes to their resources while it holds them, and
+ * watches all keys. {@link Evidence} reads its reports.
+ *
+ * <p>The name of the lock or the election is an order to stall there: between finding its hold valid and writing. That is
+ * where a pause does harm. The order {@link #GO} ends the stall.
+ */
+final class HolderProgram {
+    static final String LOCK = "lock";
+    static final String ELECTION = "election";
+    static final String GO = "go";
+    static final Duration LEASE = Duration.ofSeconds(2);
+
+    private static final int WRITES_PER_HOLD = 2;
+    private static final int WORK_MILLIS = 20;
+
+    private final Store store;
+    private final Consumer<String> out;
+    private final Set<String> stalls = ConcurrentHashMap.newKeySet();
+
+    private HolderProgram(Store store, Consumer<String> out) {
+        this.store = store;
+        this.out = out;
+    }
+
+    /** Runs until the orders end, or throws what a contender or the watch has failed with. */
+    static void run(List<String> addresses, BufferedReader orders, Consumer<String> out) {
+        try (Store store = Store.builder().leaseTtl(LEASE).connect(client -> client.addresses(addresses))) {
+            HolderProgram holder = new HolderProgram(store, out);
+            CompletableFuture.anyOf(
+                            Repeated.start(LOCK, holder::lock).ended(),
+                            Repeated.start(ELECTION, holder::lead).ended(),
+                            holder.watch().ended(),
+                            CompletableFuture.runAsync(() -> orders.lines().forEach(holder::obey)))
+                    .join();
+        }
+    }
+
+    private void obey(String order) {
+        if (order.equals(GO)) {
+            stalls.clear();
+        } else {
+            stalls.add(order);
+        }
+    }
+
+    private void lock() throws InterruptedException {
+        try (Hold hold = store.lock(LOCK).acquire()) {
+            use(LOCK, hold);
+        } catch (HoldLostException e) {
+            // The store has logged it, and the resource has refused what came too late.
+        }
+    }
+
+    private void lead() throws InterruptedException {
+        store.election(ELECTION).runWhileLeader(hold -> use(ELECTION, hold));
+    }
+
+    private void use(String name, Hold hold) {
+        long beginNanos = System.nanoTime();
+        for (int i = 0; i < WRITES_PER_HOLD && isValid(name, hold, beginNanos); i++) {
+            if (stalls.contains(name)) {
+                stall(name, hold, beginNanos);
+            }
+            work();
+            report(Evidence.Report.WRITE, name, hold.token(), beginNanos);
+        }
+        isValid(name, hold, beginNanos);
+    }
+
+    private void stall(String name, Hold hold, long beginNanos) {
+        report(Evidence.Report.STALLED, name, hold.token());
+        while (stalls.contains(name)) {
+            work();
+            isValid(name, hold, beginNanos);
+        }
+    }
+
+    /** A hold never becomes valid again, so one that is valid now was so from its beginning to the moment before asking. */
+    private boolean isValid(String name, Hold hold, long beginNanos) {
+        long beforeNanos = System.nanoTime();
+        boolean valid = hold.isValid();
+        if (valid) {
+            report(Evidence.Report.VALID, name, hold.token(), beginNanos, beforeNanos);
+        }
+        return valid;
+    }
+
+    private static void work() {
+        try {
+            Thread.sleep(WORK_MILLIS);
+        } catch (InterruptedException e) {
+            // The election has noticed its loss. Like a write that is already under way, this one goes on.
+        }
+    }
+
+    private Watch watch() {
+        long from = StoreClients.revision(store) + 1;
+        report(Evidence.Report.WATCHING, from);
+        return store.keys()
+                .watch(
+                        Span.all(),
+                        from,
+                        events -> report(Evidence.Report.EVENTS, events.get(0).revision(), events.hashCode()));
+    }
+
+    private void report(Object... words) {
+        out.accept(Stream.of(words).map(String::valueOf).collect(Collectors.joining(" ")));
+    }
+}

@@ -1,0 +1,114 @@
+package dev.coracle.cli.torture;
+
+import dev.coracle.Codec;
+import dev.coracle.RaftException;
+import dev.coracle.cli.torture.Torture.Check;
+import dev.coracle.store.Store;
+import dev.coracle.store.StoreMap;
+import dev.coracle.testkit.history.Counter;
+import dev.coracle.testkit.history.KeyValueMap;
+import dev.coracle.testkit.history.LinearizabilityChecker;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Clients in this process that use a map and a counter all the time, each through a connection of its own. */
+final class StoreClients implements AutoCloseable {
+    private static final int CLIENTS = 3;
+    private static final int KEYS = 3;
+    private static final int REST_MILLIS = 20;
+    private static final Duration PATIENCE = Duration.ofMinutes(1);
+
+    private final Calls<KeyValueMap.Input<Integer, Long>, @Nullable Object> mapCalls = new Calls<>(System::nanoTime);
+    private final Calls<Counter.Input, Long> counterCalls = new Calls<>(System::nanoTime);
+    private final AtomicLong values = new AtomicLong();
+    private final List<Store> stores = new ArrayList<>();
+    private final List<Repeated> threads = new ArrayList<>();
+
+    /** The store's revision. Asks again while the cluster fails, for up to a minute. */
+    static long revision(Store store) {
+        long beginNanos = System.nanoTime();
+        while (true) {
+            try {
+                return store.status().revision();
+            } catch (RaftException e) {
+                if (System.nanoTime() - beginNanos > PATIENCE.toNanos()) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    void start(List<String> addresses, long seed) {
+        for (int i = 1; i <= CLIENTS; i++) {
+            String client = "client " + i;
+            Store store = Store.connect(addresses);
+            SplittableRandom random = new SplittableRandom(seed + i);
+            stores.add(store);
+            threads.add(Repeated.start(client, () -> {
+                useMap(client, store.map("map", Codec.int64()), random);
+                useCounter(client, store, random);
+                Thread.sleep(REST_MILLIS);
+            }));
+        }
+    }
+
+    @SuppressWarnings("NullAway") // It does not follow null through type arguments.
+    private void useMap(String client, StoreMap<Long> map, SplittableRandom random) {
+        int key = random.nextInt(KEYS);
+        String text = String.valueOf(key);
+        if (random.nextBoolean()) {
+            mapCalls.make(client, KeyValueMap.get(key), () -> map.get(text).orElse(null));
+        } else {
+            long value = values.incrementAndGet();
+            mapCalls.make(client, KeyValueMap.put(key, value), () -> {
+                map.put(text, value);
+                return null;
+            });
+        }
+    }
+
+    private void useCounter(String client, Store store, SplittableRandom random) {
+        if (random.nextBoolean()) {
+            counterCalls.make(client, Counter.read(), () -> store.counter("sum").get());
+        } else {
+            // With a small number, an addition that was applied twice could pass for one whose outcome is unknown.
+            long delta = random.nextLong(1, Integer.MAX_VALUE);
+            counterCalls.make(
+                    client, Counter.add(delta), () -> store.counter("sum").add(delta));
+        }
+    }
+
+    /** Lets the calls under way end, and returns the store's revision after them. */
+    long stop() {
+        threads.forEach(Repeated::stop);
+        threads.forEach(thread -> thread.ended().join());
+        return revision(stores.get(0));
+    }
+
+    List<Check> judge(Path folder, Consumer<String> out) throws IOException {
+        return List.of(
+                Histories.judge(
+                        "the map's history is linearizable",
+                        LinearizabilityChecker.check(new KeyValueMap<>(), mapCalls.history()),
+                        folder.resolve("map.html"),
+                        out),
+                Histories.judge(
+                        "the counter's history is linearizable",
+                        LinearizabilityChecker.check(new Counter(), counterCalls.history()),
+                        folder.resolve("counter.html"),
+                        out));
+    }
+
+    @Override
+    public void close() {
+        threads.forEach(Repeated::stop);
+        stores.forEach(Store::close);
+    }
+}

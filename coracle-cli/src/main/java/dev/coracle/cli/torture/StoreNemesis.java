@@ -1,0 +1,159 @@
+package dev.coracle.cli.torture;
+
+import dev.coracle.cli.torture.Plan.Step;
+import dev.coracle.cli.torture.Shell.ShellException;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Locale;
+import java.util.SplittableRandom;
+import java.util.function.Consumer;
+
+/**
+ * Hurts the processes of a store, in rounds. Each round catches a holder between finding its hold valid and writing, and
+ * hurts it there. Every other round hurts members at the same moment. The holder's second contender and its watch are hit
+ * wherever they happen to be.
+ */
+final class StoreNemesis {
+    /** How long a dead holder's lock may stay taken: its lease, and time for a busy machine. */
+    private static final Duration FREE_IN_PEACE = HolderProgram.LEASE.plusSeconds(5);
+    /** The same if members have to start again, to elect a leader, and to wait for a lease once more. */
+    private static final Duration FREE_UNDER_FAULTS = Duration.ofSeconds(30);
+
+    private static final Duration PATIENCE = Duration.ofMinutes(1);
+
+    /** What is done to a holder, in turn. */
+    private enum Harm {
+        /** SIGSTOP until its lease has ended and somebody else has written. */
+        LONG_PAUSE,
+        KILL,
+        /** SIGSTOP for less than its lease, so that the hold may outlast it. */
+        SHORT_PAUSE
+    }
+
+    /** A holder that stalls with a hold. */
+    private record Caught(Child holder, String name, long token) {}
+
+    /** Ends a fault of members. */
+    @FunctionalInterface
+    private interface Cure {
+        void apply() throws IOException, ShellException, InterruptedException;
+    }
+
+    private final StoreProcesses processes;
+    private final Evidence evidence;
+    private final Consumer<String> out;
+    private final SplittableRandom random;
+    private final long seed;
+
+    StoreNemesis(StoreProcesses processes, Evidence evidence, long seed, Consumer<String> out) {
+        this.processes = processes;
+        this.evidence = evidence;
+        this.out = out;
+        this.seed = seed;
+        random = new SplittableRandom(seed);
+    }
+
+    /** Goes on until the time is up and each harm was done. Returns false if a holder never got its turn. */
+    boolean run(Duration time) throws IOException, ShellException, InterruptedException {
+        // The rounds keep their own pace: only the order of the steps is used.
+        Iterator<Step> steps = Plan.of(
+                        seed,
+                        processes.members.size(),
+                        EnumSet.of(Fault.KILL, Fault.KILL_ALL, Fault.PAUSE),
+                        time.plus(PATIENCE))
+                .iterator();
+        Harm[] harms = Harm.values();
+        long beginNanos = System.nanoTime();
+        for (int round = 0; round < harms.length || System.nanoTime() - beginNanos < time.toNanos(); round++) {
+            Child holder = processes.holders.get(random.nextInt(processes.holders.size()));
+            String name = random.nextBoolean() ? HolderProgram.LOCK : HolderProgram.ELECTION;
+            holder.tell(name);
+            if (!processes.await(PATIENCE, () -> evidence.isStalled(holder.name()))) {
+                return false;
+            }
+            Caught caught = new Caught(holder, name, evidence.takeStalled(holder.name()));
+            Harm harm = harms[round % harms.length];
+            out.accept(String.format(
+                    Locale.ROOT,
+                    "%6.1f s  %s of %s, which has the %s with token %d",
+                    (System.nanoTime() - beginNanos) / 1e9,
+                    harm,
+                    holder.name(),
+                    name,
+                    caught.token));
+            boolean inPeace = round % 2 == 0 || !steps.hasNext();
+            Cure cure = inPeace ? () -> {} : hurtMembers(steps.next());
+            switch (harm) {
+                case LONG_PAUSE -> pauseLong(caught, cure);
+                case KILL -> kill(caught, cure, inPeace ? FREE_IN_PEACE : FREE_UNDER_FAULTS);
+                case SHORT_PAUSE -> pauseShortly(caught, cure);
+            }
+            processes.awaitMembers();
+        }
+        return true;
+    }
+
+    private Cure hurtMembers(Step step) throws ShellException, InterruptedException {
+        Child chosen = processes.members.get(step.member());
+        Child member = step.onLeader() ? processes.leader().orElse(chosen) : chosen;
+        List<Child> victims = step.fault().isOfAll() ? processes.members : List.of(member);
+        String whom = member.name() + (processes.leader().filter(member::equals).isPresent() ? ", the leader," : "");
+        out.accept("          and " + step.fault() + (step.fault().isOfAll() ? "" : " of " + whom) + " for "
+                + Torture.text(Duration.ofMillis(step.holdMillis())));
+        long endNanos = System.nanoTime() + Duration.ofMillis(step.holdMillis()).toNanos();
+        if (step.fault() == Fault.PAUSE) {
+            member.pause();
+        } else {
+            victims.forEach(Child::kill);
+        }
+        return () -> {
+            processes.await(PATIENCE, () -> System.nanoTime() - endNanos >= 0);
+            for (Child victim : victims) {
+                if (step.fault() == Fault.PAUSE) {
+                    victim.resume();
+                } else {
+                    processes.restart(victim);
+                }
+            }
+        };
+    }
+
+    private void pauseLong(Caught caught, Cure cure) throws IOException, ShellException, InterruptedException {
+        caught.holder.pause();
+        evidence.resources.paused(caught.name, caught.token);
+        cure.apply();
+        awaitSuccessor(caught);
+        caught.holder.tell(HolderProgram.GO);
+        caught.holder.resume();
+        processes.await(PATIENCE, () -> evidence.resources.hasRefused(caught.name, caught.token));
+    }
+
+    private void kill(Caught caught, Cure cure, Duration allowed)
+            throws IOException, ShellException, InterruptedException {
+        caught.holder.kill();
+        evidence.holds.died(caught.name, caught.token, System.nanoTime(), allowed);
+        cure.apply();
+        awaitSuccessor(caught);
+        processes.restart(caught.holder);
+    }
+
+    private void pauseShortly(Caught caught, Cure cure) throws IOException, ShellException, InterruptedException {
+        caught.holder.pause();
+        Thread.sleep(random.nextLong(HolderProgram.LEASE.toMillis()));
+        caught.holder.resume();
+        cure.apply();
+        // Long enough for the cluster to end a lease that the holder wrongly takes for valid.
+        processes.await(HolderProgram.LEASE, () -> evidence.resources.isOvertaken(caught.name, caught.token));
+        caught.holder.tell(HolderProgram.GO);
+        // Otherwise the next order to stall could arrive before the holder has seen this one.
+        awaitSuccessor(caught);
+    }
+
+    /** If none comes, the verdicts say so. */
+    private void awaitSuccessor(Caught caught) throws IOException, ShellException, InterruptedException {
+        processes.await(PATIENCE, () -> evidence.resources.isOvertaken(caught.name, caught.token));
+    }
+}
