@@ -42,7 +42,7 @@ final class Cluster implements AutoCloseable {
         this.plan = plan;
         this.contestant = contestant;
         this.round = round;
-        site = trials.newSite(plan);
+        site = trials.newSite(plan.timeouts(), plan.aeronIdle());
     }
 
     /** Starts the processes, and waits for a leader. */
@@ -137,7 +137,7 @@ final class Cluster implements AutoCloseable {
 
     private String ask(int target, Order order, Duration limit) throws InterruptedException, TrialException {
         TrialProcess process = processOf(target);
-        process.tell(order);
+        process.tell(order.toLine());
         return awaitAnswer(process, limit);
     }
 

@@ -3,7 +3,6 @@ package dev.coracle.race;
 import dev.coracle.Codec;
 import dev.coracle.RaftClient;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Coracle's client with its defaults. */
@@ -13,8 +12,7 @@ public final class CoracleClient implements Target {
     /** Opens the client. */
     public CoracleClient(Site site) {
         client = RaftClient.builder(Codec.bytes(), Codec.nothing())
-                .addresses(
-                        IntStream.range(0, Node.COUNT).mapToObj(site::address).toList())
+                .addresses(site.addresses())
                 .open();
     }
 

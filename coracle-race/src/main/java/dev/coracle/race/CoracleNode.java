@@ -3,6 +3,7 @@ package dev.coracle.race;
 import dev.coracle.Codec;
 import dev.coracle.Member;
 import dev.coracle.Raft;
+import dev.coracle.RaftBuilder;
 import dev.coracle.StartException;
 import dev.coracle.benchmarks.Counter;
 import dev.coracle.node.StorageException;
@@ -18,16 +19,21 @@ public final class CoracleNode implements Node {
 
     /** Starts the node. */
     public CoracleNode(Place place) throws StartException, StorageException {
-        var builder = Raft.builder(new Counter(), Codec.bytes(), Codec.nothing())
-                .raftAddress(place.site().address(place.number()))
-                .dataDirectory(place.folder())
-                .members(IntStream.range(0, COUNT)
-                        .mapToObj(node -> Member.voter(node + 1, place.site().address(node)))
-                        .toList());
+        var builder = Raft.builder(new Counter(), Codec.bytes(), Codec.nothing());
+        configure(builder, place);
         if (place.site().timeouts() == Timeouts.EQUAL) {
             builder.tickInterval(Timeouts.ELECTION.dividedBy(ELECTION_TICKS)).electionTicks(ELECTION_TICKS);
         }
         member = builder.start();
+    }
+
+    /** Tells a member its address, its folder and the others. */
+    static void configure(RaftBuilder<?, ?, ?> builder, Place place) {
+        builder.raftAddress(place.site().address(place.number()))
+                .dataDirectory(place.folder())
+                .members(IntStream.range(0, COUNT)
+                        .mapToObj(node -> Member.voter(node + 1, place.site().address(node)))
+                        .toList());
     }
 
     @Override

@@ -52,16 +52,22 @@ record Program(Path jar) {
      * @param nodes the numbers of its nodes, separated by commas
      */
     List<String> command(Contestant contestant, String nodes, Plan plan, Site site) {
+        List<String> options = new ArrayList<>(plan.processes() ? OWN_HEAP : SHARED_HEAP);
+        if (contestant == Contestant.AERON) {
+            options.addAll(OPENS_FOR_AERON);
+        }
+        return command(options, Trial.class, List.of(contestant.name(), nodes, String.valueOf(plan.size())), site);
+    }
+
+    /** The command that starts a main class, whose last arguments are the site. */
+    List<String> command(List<String> jvmOptions, Class<?> main, List<String> arguments, Site site) {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        command.addAll(plan.processes() ? OWN_HEAP : SHARED_HEAP);
-        if (contestant == Contestant.AERON) {
-            command.addAll(OPENS_FOR_AERON);
-        }
+        command.addAll(jvmOptions);
         // Native libraries are unpacked there, by some for each start anew.
         command.add("-Djava.io.tmpdir=" + site.folder());
-        command.addAll(List.of("-cp", jar.toString(), Trial.class.getName()));
-        command.addAll(List.of(contestant.name(), nodes, String.valueOf(plan.size())));
+        command.addAll(List.of("-cp", jar.toString(), main.getName()));
+        command.addAll(arguments);
         command.addAll(site.toArguments());
         return command;
     }

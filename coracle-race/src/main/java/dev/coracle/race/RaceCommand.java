@@ -15,6 +15,7 @@ import picocli.CommandLine.Spec;
 /** The command {@code race}. */
 @Command(
         name = "race",
+        subcommands = StoreRaceCommand.class,
         description = {
             "Measures Coracle and other implementations of Raft under the same load on this machine.",
             "",
@@ -54,6 +55,8 @@ final class RaceCommand implements Callable<Integer> {
                 .registerConverter(Contestant.class, title -> Titles.parse(Contestant.class, title))
                 .registerConverter(Callers.class, title -> Titles.parse(Callers.class, title))
                 .registerConverter(Request.class, title -> Titles.parse(Request.class, title))
+                .registerConverter(
+                        StoreRaceCommand.Part.class, title -> Titles.parse(StoreRaceCommand.Part.class, title))
                 .registerConverter(AeronIdle.class, title -> Titles.parse(AeronIdle.class, title));
     }
 

@@ -14,6 +14,11 @@ import picocli.CommandLine.Spec;
 
 /** The options of {@code race}, their rules, and the {@link Plan} that they make. */
 final class RaceOptions {
+    /** The help for {@code --dir}. */
+    static final String DIRECTORY =
+            "The folder in which those of the race are made and deleted, on the file system to be"
+                    + " measured; by default where the system keeps temporary files.";
+
     private static final int MOST_ROUNDS = 100;
     private static final int MOST_SECONDS = 3_600;
     private static final int MOST_WARM = 10_000_000;
@@ -137,12 +142,7 @@ final class RaceOptions {
                     + " ${DEFAULT-VALUE}, the fastest on two cores.")
     private AeronIdle aeronIdle;
 
-    @Option(
-            names = "--dir",
-            paramLabel = "DIR",
-            description =
-                    "The folder in which those of the race are made and deleted, on the file system to be measured; by"
-                            + " default where the system keeps temporary files.")
+    @Option(names = "--dir", paramLabel = "DIR", description = DIRECTORY)
     private @Nullable Path directory;
 
     /**
@@ -280,11 +280,18 @@ final class RaceOptions {
      * @throws ParameterException if it cannot
      */
     Path directory() {
+        return directory(spec, directory);
+    }
+
+    /** The same for the option {@code --dir} of any command. */
+    static Path directory(CommandSpec spec, @Nullable Path directory) {
         if (directory == null) {
             return Path.of(System.getProperty("java.io.tmpdir"));
         }
         if (!(Files.isDirectory(directory) && Files.isWritable(directory))) {
-            throw refusal("--dir", directory, "must be a folder in which you may write; create it or name another");
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "--dir: " + directory + " must be a folder in which you may write; create it or name another");
         }
         return directory;
     }

@@ -15,19 +15,29 @@ final class Report {
     static void print(Plan plan, Machine machine, Findings findings, PrintWriter out) {
         out.println(setting(plan));
         findings.method().forEach(out::println);
-        out.printf(
-                "%d cores, %s, %s, %s on %s.%n%n",
-                machine.cores(), machine.jvm(), machine.system(), machine.fileSystem(), machine.device());
+        printMachine(machine, out);
         findings.table().print(out);
         out.println();
         for (Contestant contestant : plan.contestants()) {
             out.printf("- %s: %s%n", contestant.title(), String.join("; ", remarks(plan, findings, contestant)));
         }
+        warnOfMemory(machine, out);
+        out.flush();
+    }
+
+    /** Writes where the figures come from. */
+    static void printMachine(Machine machine, PrintWriter out) {
+        out.printf(
+                "%d cores, %s, %s, %s on %s.%n%n",
+                machine.cores(), machine.jvm(), machine.system(), machine.fileSystem(), machine.device());
+    }
+
+    /** Writes a warning if nothing was durable. */
+    static void warnOfMemory(Machine machine, PrintWriter out) {
         if (machine.isInMemory()) {
             out.println();
             out.println("NB: this file system is in memory, and an fdatasync costs nothing: choose another --dir");
         }
-        out.flush();
     }
 
     private static String setting(Plan plan) {

@@ -4,6 +4,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * What all nodes and the client of one cluster know of it.
@@ -23,7 +24,17 @@ public record Site(List<Integer> ports, Path folder, Path memory, Timeouts timeo
 
     /** The first port of a node. */
     public int port(int node) {
-        return ports.get(node * PORTS_PER_NODE);
+        return port(node, 0);
+    }
+
+    /** One of the ports of a node, from 0 on. */
+    public int port(int node, int which) {
+        return ports.get(node * PORTS_PER_NODE + which);
+    }
+
+    /** The first addresses of all nodes. */
+    public List<String> addresses() {
+        return IntStream.range(0, Node.COUNT).mapToObj(this::address).toList();
     }
 
     /** The first address of a node. */
@@ -33,7 +44,7 @@ public record Site(List<Integer> ports, Path folder, Path memory, Timeouts timeo
 
     /** One of the addresses of a node, from 0 on. */
     public String address(int node, int which) {
-        return HOST + ":" + ports.get(node * PORTS_PER_NODE + which);
+        return HOST + ":" + port(node, which);
     }
 
     /** The arguments of a process at this site. */

@@ -66,13 +66,14 @@ final class Trial {
         }
     }
 
-    private static void fail(Throwable failure) {
+    /** Prints a failure and ends the process. */
+    static void fail(Throwable failure) {
         failure.printStackTrace();
         Runtime.getRuntime().halt(FAILED);
     }
 
     /** The race holds the other end of the standard input as long as it lives, so this process ends with it. */
-    private static BlockingQueue<String> readOrders() {
+    static BlockingQueue<String> readOrders() {
         BlockingQueue<String> orders = new LinkedBlockingQueue<>();
         Daemon.start("race-orders", () -> {
             try {
@@ -87,7 +88,7 @@ final class Trial {
     }
 
     /** In one write and on a line of its own, whatever another thread is printing. */
-    private static void answer(String text) {
+    static void answer(String text) {
         System.out.print("\n" + ANSWER + text + "\n");
         System.out.flush();
     }

@@ -59,10 +59,10 @@ final class TrialProcess {
     }
 
     /** Sends an order. */
-    void tell(Order order) {
+    void tell(String order) {
         try {
             Writer input = process.outputWriter();
-            input.write(order.toLine() + "\n");
+            input.write(order + "\n");
             input.flush();
         } catch (IOException e) {
             // The process has ended, which the wait for its answer reports.

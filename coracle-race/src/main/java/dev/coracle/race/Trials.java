@@ -28,14 +28,14 @@ final class Trials implements AutoCloseable {
     }
 
     /** Makes the folders for a cluster, and finds its ports. */
-    synchronized Site newSite(Plan plan) throws IOException, TrialException {
+    synchronized Site newSite(Timeouts timeouts, AeronIdle aeronIdle) throws IOException, TrialException {
         requireNotEnded();
         return new Site(
                 FreePorts.find(Node.COUNT * Site.PORTS_PER_NODE),
                 newFolder(parent),
                 newFolder(Files.isWritable(SHARED_MEMORY) ? SHARED_MEMORY : parent),
-                plan.timeouts(),
-                plan.aeronIdle());
+                timeouts,
+                aeronIdle);
     }
 
     private Path newFolder(Path where) throws IOException {

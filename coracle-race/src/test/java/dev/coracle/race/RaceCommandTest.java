@@ -38,6 +38,7 @@ class RaceCommandTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             --turns=5                      | --turns: 5 must be left out for ratis, which steps down
+            store --turns=0                | --turns, --seconds and --warm-seconds must be at least 1
             --failover --callers=leader    | --callers: leader must be follower or client with --failover; callers
             --failover --in-flight=1,64    | --in-flight: 1,64 must be left out with --failover, which
             --failover --warm-seconds=1,2  | --warm-seconds: 1,2 must be one number with --failover; a cluster

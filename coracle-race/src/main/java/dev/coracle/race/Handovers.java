@@ -1,0 +1,80 @@
+package dev.coracle.race;
+
+import dev.coracle.store.Store;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.apache.curator.framework.CuratorFramework;
+import org.apache.curator.framework.recipes.locks.InterProcessMutex;
+
+/** Contenders that take a lock and release it at once, each with a thread and a connection of its own. */
+final class Handovers {
+    static final int CONTENDERS = 8;
+
+    private static final int NOBODY = -1;
+
+    /** One connection's way to lock. Closing the result releases. */
+    private interface Contender {
+        AutoCloseable acquire(String name) throws Exception;
+    }
+
+    private final List<Contender> contenders;
+
+    private Handovers(Supplier<Contender> connect) {
+        contenders = Stream.generate(connect).limit(CONTENDERS).toList();
+    }
+
+    static Handovers ofCoracle(Servers servers) {
+        return new Handovers(() -> {
+            Store store = servers.store();
+            return name -> store.lock(name).acquire();
+        });
+    }
+
+    static Handovers ofCurator(Servers servers) {
+        return new Handovers(() -> {
+            CuratorFramework client = servers.curator();
+            return name -> {
+                InterProcessMutex mutex = new InterProcessMutex(client, "/" + name);
+                mutex.acquire();
+                return mutex::release;
+            };
+        });
+    }
+
+    /** For half of the time each has a lock of its own, which gives the compilers more requests to learn from. */
+    void warmUp(Duration time) throws InterruptedException, ExecutionException {
+        Duration half = time.dividedBy(2);
+        repeat(half, number -> contenders.get(number).acquire("own-" + number).close());
+        perSecond(half);
+    }
+
+    /** How often in a second one lock passes from a contender to another. */
+    double perSecond(Duration time) throws InterruptedException, ExecutionException {
+        AtomicInteger last = new AtomicInteger(NOBODY);
+        AtomicLong handovers = new AtomicLong();
+        long beginNanos = System.nanoTime();
+        repeat(time, number -> {
+            AutoCloseable hold = contenders.get(number).acquire("shared");
+            int before = last.getAndSet(number);
+            if (before != number && before != NOBODY) {
+                handovers.incrementAndGet();
+            }
+            hold.close();
+        });
+        return handovers.get() * 1e9 / (System.nanoTime() - beginNanos);
+    }
+
+    private static void repeat(Duration time, Crowd.Job job) throws InterruptedException, ExecutionException {
+        long beginNanos = System.nanoTime();
+        Crowd.run(CONTENDERS, CONTENDERS, number -> {
+            do {
+                job.run(number);
+            } while (System.nanoTime() - beginNanos < time.toNanos());
+        });
+    }
+}

@@ -1,0 +1,98 @@
+package dev.coracle.race;
+
+import com.google.protobuf.ByteString;
+import dev.coracle.store.Op;
+import dev.coracle.store.Span;
+import dev.coracle.store.Store;
+import dev.coracle.store.Watch;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.IntStream;
+
+/** The keys of a store with a held lock for every 10 and a watch for every 100, and requests for random ones. */
+final class Population {
+    static final int MOST_KEYS = 100_000;
+    static final int VALUE_BYTES = 128;
+    static final int KEYS_PER_LOCK = 10;
+    static final int KEYS_PER_WATCH = 100;
+
+    private static final int THREADS = 256;
+    private static final int BATCH = 1_000;
+    private static final ByteString VALUE = ByteString.copyFrom(new byte[VALUE_BYTES]);
+
+    private final Store store;
+    private final int keys;
+    private final List<Watch> watches = new ArrayList<>();
+
+    /** Nothing is in the store yet. Requests go through {@code store}. */
+    Population(Store store, int keys) {
+        this.store = store;
+        this.keys = keys;
+    }
+
+    /** Has another connection put the keys, hold the locks and watch. Each key is in the span of one watch. */
+    void settle(Store resident) throws InterruptedException, ExecutionException {
+        // As many puts for few keys as for many: the history is full, and the compilers have had the same work.
+        for (int first = 0; first < MOST_KEYS; first += BATCH) {
+            IntStream.range(first, first + BATCH)
+                    .mapToObj(number -> put(resident, number % keys))
+                    .toList()
+                    .forEach(CompletableFuture::join);
+        }
+        Crowd.run(THREADS, keys / KEYS_PER_LOCK, number -> {
+            var unused = resident.lock("held-" + number).acquire();
+        });
+        long next = resident.status().revision() + 1;
+        for (int number = 0; number < keys; number += KEYS_PER_WATCH) {
+            watches.add(resident.keys().watch(Span.prefix(prefix(number)), next, events -> {}));
+        }
+    }
+
+    /** Throws unless the connection that has settled still has all its holds and watches. */
+    void requireIntact(Store resident) throws TrialException {
+        int holds = resident.activity().holders();
+        long ended = watches.stream().filter(watch -> watch.ended().isDone()).count();
+        if (holds != keys / KEYS_PER_LOCK || ended > 0) {
+            throw new TrialException(
+                    holds + " of " + keys / KEYS_PER_LOCK + " holds are left, and " + ended + " watches have ended");
+        }
+    }
+
+    CompletableFuture<?> put() {
+        return put(store, random());
+    }
+
+    private static CompletableFuture<?> put(Store through, int number) {
+        return through.keys().put(Op.put(key(number), VALUE));
+    }
+
+    CompletableFuture<?> get() {
+        return store.keys().get(Op.get(Span.of(key(random()))));
+    }
+
+    /** Takes a lock that is free and releases it, before it returns. */
+    CompletableFuture<?> acquireAndRelease() {
+        try {
+            store.lock("held-" + random() / KEYS_PER_LOCK + "-free").acquire().close();
+            return CompletableFuture.completedFuture(true);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return CompletableFuture.failedFuture(e);
+        }
+    }
+
+    private int random() {
+        return ThreadLocalRandom.current().nextInt(keys);
+    }
+
+    private static ByteString key(int number) {
+        return ByteString.copyFromUtf8(prefix(number) + number % KEYS_PER_WATCH);
+    }
+
+    private static String prefix(int number) {
+        return "key/" + number / KEYS_PER_WATCH + "/";
+    }
+}

@@ -1,0 +1,81 @@
+package dev.coracle.race;
+
+import dev.coracle.store.Store;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.curator.framework.CuratorFramework;
+
+/** Three durable servers of a {@link Service}, each in a process of its own, and their clients in this process. */
+final class Servers implements AutoCloseable {
+    static final String HEAP = "-Xmx512m";
+
+    /** Also what the first request has for the servers' start. */
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+    private final Trials trials;
+    private final Site site;
+    private final List<TrialProcess> processes = new ArrayList<>();
+    private final List<Runnable> disconnections = new ArrayList<>();
+
+    /** Starts the processes. */
+    Servers(Trials trials, Service service) throws IOException, TrialException {
+        this.trials = trials;
+        site = trials.newSite(Timeouts.USUAL, AeronIdle.YIELD);
+        for (int node = 0; node < Node.COUNT; node++) {
+            processes.add(trials.start(Program.of(Contestant.CORACLE)
+                    .command(
+                            List.of(HEAP, "-XX:+ExitOnOutOfMemoryError"),
+                            Service.class,
+                            List.of(service.name(), String.valueOf(node)),
+                            site)));
+        }
+    }
+
+    /** A new connection to Coracle's members, which has been answered. */
+    Store store() {
+        Store store = Store.builder().requestTimeout(PATIENCE).connect(client -> client.addresses(site.addresses()));
+        disconnections.add(store::close);
+        var unused = store.status();
+        return store;
+    }
+
+    /** A new connection to ZooKeeper. */
+    CuratorFramework curator() {
+        CuratorFramework client = ZooKeepers.connect(site);
+        disconnections.add(client::close);
+        return client;
+    }
+
+    /** The most that a server has on its heap after a collection. */
+    long heapBytes() throws InterruptedException, TrialException {
+        long most = 0;
+        for (TrialProcess process : processes) {
+            process.tell("heap");
+            String answer = process.poll(PATIENCE.toMillis());
+            if (answer == null) {
+                throw new TrialException("a server did not answer in " + PATIENCE.toSeconds() + " s");
+            }
+            most = Math.max(most, Long.parseLong(answer));
+        }
+        return most;
+    }
+
+    /** Ends clients and servers. Throws if a server has ended before, since the other two may have hidden that. */
+    @Override
+    public void close() throws TrialException {
+        try {
+            disconnections.forEach(Runnable::run);
+            for (TrialProcess process : processes) {
+                if (!process.process().isAlive()) {
+                    throw new TrialException("a server " + process.failure());
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } finally {
+            trials.discard(processes.stream().map(TrialProcess::process).toList(), site);
+        }
+    }
+}

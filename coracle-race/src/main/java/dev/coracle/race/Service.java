@@ -1,0 +1,42 @@
+package dev.coracle.race;
+
+import dev.coracle.StartException;
+import dev.coracle.node.StorageException;
+import dev.coracle.store.Store;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.Arrays;
+import java.util.concurrent.BlockingQueue;
+
+/** What {@code race store} measures, and the main class of its servers' processes. */
+enum Service {
+    /** Coracle's store with its defaults. */
+    CORACLE,
+    /** ZooKeeper, with Curator's locks. */
+    CURATOR;
+
+    /**
+     * Starts a server, and answers every line with the bytes of its heap that are in use after a collection.
+     *
+     * @param arguments the service, the server's number, and the site
+     */
+    public static void main(String[] arguments)
+            throws IOException, InterruptedException, StartException, StorageException {
+        Thread.currentThread().setUncaughtExceptionHandler((thread, failure) -> Trial.fail(failure));
+        BlockingQueue<String> questions = Trial.readOrders();
+        int number = Integer.parseInt(arguments[1]);
+        Site site = Site.parse(Arrays.asList(arguments).subList(2, arguments.length));
+        Place place =
+                new Place(number, site, Files.createDirectory(site.folder().resolve("node-" + number)));
+        switch (valueOf(arguments[0])) {
+            case CORACLE -> Store.start(member -> CoracleNode.configure(member, place));
+            case CURATOR -> ZooKeepers.start(place);
+        }
+        while (true) {
+            questions.take();
+            System.gc();
+            Runtime runtime = Runtime.getRuntime();
+            Trial.answer(String.valueOf(runtime.totalMemory() - runtime.freeMemory()));
+        }
+    }
+}

@@ -1,0 +1,140 @@
+package dev.coracle.race;
+
+import static dev.coracle.race.Report.format;
+
+import dev.coracle.store.Store;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.function.Supplier;
+
+/** The measurements of the store. Each starts servers of its own, and gives a table. */
+final class StoreRace {
+    private static final Load MANY = Load.inFlight(64);
+    private static final Load ONE = Load.inFlight(1);
+    private static final List<String> OPERATIONS = List.of("put", "get", "acquire and release");
+
+    private final Trials trials;
+    private final Duration warmUp;
+    private final Duration turn;
+    private final int turns;
+
+    StoreRace(Trials trials, Duration warmUp, Duration turn, int turns) {
+        this.trials = trials;
+        this.warmUp = warmUp;
+        this.turn = turn;
+        this.turns = turns;
+    }
+
+    MarkdownTable puts() throws IOException, InterruptedException, TrialException {
+        try (Servers servers = new Servers(trials, Service.CORACLE)) {
+            Population population = new Population(servers.store(), Population.MOST_KEYS);
+            new Meter(population::put).measure(MANY, warmUp.toMillis());
+            double[] rates = new double[turns];
+            double[] p99s = new double[turns];
+            for (int i = 0; i < turns; i++) {
+                Sample sample = measure(population::put, MANY, turn);
+                rates[i] = sample.perSecond();
+                p99s[i] = sample.p99Millis();
+            }
+            MarkdownTable table = new MarkdownTable(
+                    List.of(format("puts of %d bytes to %,d keys", Population.VALUE_BYTES, Population.MOST_KEYS)),
+                    List.of("a second", "p99 in ms"));
+            table.add(List.of(MANY.text()), List.of(text("%,.0f", Spread.of(rates)), text("%.1f", Spread.of(p99s))));
+            return table;
+        }
+    }
+
+    /** Both clusters run all the time, and take turns, so that a slow minute of the machine hits both. */
+    MarkdownTable handovers() throws IOException, InterruptedException, ExecutionException, TrialException {
+        try (Servers members = new Servers(trials, Service.CORACLE);
+                Servers zooKeepers = new Servers(trials, Service.CURATOR)) {
+            Handovers coracle = Handovers.ofCoracle(members);
+            Handovers curator = Handovers.ofCurator(zooKeepers);
+            coracle.warmUp(warmUp);
+            curator.warmUp(warmUp);
+            double[] own = new double[turns];
+            double[] other = new double[turns];
+            double[] ratios = new double[turns];
+            for (int i = 0; i < turns; i++) {
+                own[i] = coracle.perSecond(turn);
+                other[i] = curator.perSecond(turn);
+                ratios[i] = own[i] / other[i];
+            }
+            Program program = Program.of(Contestant.CORACLE);
+            String peer = format(
+                    "Curator %s on ZooKeeper %s", program.version("curator-recipes"), program.version("zookeeper"));
+            MarkdownTable table =
+                    new MarkdownTable(List.of("one lock among " + Handovers.CONTENDERS), List.of("handovers a second"));
+            table.add(List.of("Coracle"), List.of(text("%,.0f", Spread.of(own))));
+            table.add(List.of(peer), List.of(text("%,.0f", Spread.of(other))));
+            table.add(List.of("ratio"), List.of(text("%.2f", Spread.of(ratios))));
+            return table;
+        }
+    }
+
+    MarkdownTable scale() throws IOException, InterruptedException, ExecutionException, TrialException {
+        List<String> heads = new ArrayList<>(
+                OPERATIONS.stream().map(name -> name + ", p50 in ms").toList());
+        heads.add("heap in MiB");
+        MarkdownTable table = new MarkdownTable(List.of("one request at a time"), heads);
+        List<Spread> small = addTimes(Population.MOST_KEYS / 10, table);
+        List<Spread> large = addTimes(Population.MOST_KEYS, table);
+        List<String> ratios = new ArrayList<>();
+        for (int i = 0; i < small.size(); i++) {
+            ratios.add(format("%.2f", large.get(i).median() / small.get(i).median()));
+        }
+        table.add(List.of("ratio"), ratios);
+        return table;
+    }
+
+    /** Adds the row of a store of one size, and returns the times of the operations. They share warm-up and turns. */
+    private List<Spread> addTimes(int keys, MarkdownTable table)
+            throws IOException, InterruptedException, ExecutionException, TrialException {
+        try (Servers servers = new Servers(trials, Service.CORACLE)) {
+            Store resident = servers.store();
+            Population population = new Population(servers.store(), keys);
+            population.settle(resident);
+            List<Supplier<CompletableFuture<?>>> operations =
+                    List.of(population::put, population::get, population::acquireAndRelease);
+            for (Supplier<CompletableFuture<?>> operation : operations) {
+                new Meter(operation)
+                        .measure(MANY, warmUp.dividedBy(operations.size()).toMillis());
+            }
+            List<Spread> times = new ArrayList<>();
+            for (Supplier<CompletableFuture<?>> operation : operations) {
+                double[] medians = new double[turns];
+                for (int i = 0; i < turns; i++) {
+                    medians[i] = measure(operation, ONE, turn.dividedBy(operations.size()))
+                            .p50Millis();
+                }
+                times.add(Spread.of(medians));
+            }
+            population.requireIntact(resident);
+            List<String> figures = new ArrayList<>(
+                    times.stream().map(time -> text("%.2f", time)).toList());
+            figures.add(String.valueOf(servers.heapBytes() >> 20));
+            String size = format(
+                    "%,d keys, %,d held locks, %,d watches",
+                    keys, keys / Population.KEYS_PER_LOCK, keys / Population.KEYS_PER_WATCH);
+            table.add(List.of(size), figures);
+            return times;
+        }
+    }
+
+    private static Sample measure(Supplier<CompletableFuture<?>> request, Load load, Duration time)
+            throws InterruptedException, TrialException {
+        Sample sample = new Meter(request).measure(load, time.toMillis());
+        if (sample.failed() > 0) {
+            throw new TrialException(sample.failed() + " requests failed with " + load.text());
+        }
+        return sample;
+    }
+
+    private static String text(String figure, Spread spread) {
+        return format(figure + " (" + figure + " to " + figure + ")", spread.median(), spread.least(), spread.most());
+    }
+}

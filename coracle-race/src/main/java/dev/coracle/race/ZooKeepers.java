@@ -1,0 +1,53 @@
+package dev.coracle.race;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.Properties;
+import org.apache.curator.framework.CuratorFramework;
+import org.apache.curator.framework.CuratorFrameworkFactory;
+import org.apache.curator.retry.RetryNTimes;
+import org.apache.zookeeper.server.admin.AdminServer.AdminServerException;
+import org.apache.zookeeper.server.quorum.QuorumPeerConfig;
+import org.apache.zookeeper.server.quorum.QuorumPeerMain;
+
+/** ZooKeeper's servers, which sync their logs by default, and Curator's clients of them. */
+final class ZooKeepers {
+    private static final int RETRIES = 3;
+    private static final int RETRY_MILLIS = 1_000;
+
+    private ZooKeepers() {}
+
+    /** Starts a server with the timing of ZooKeeper's sample configuration. */
+    static void start(Place place) throws IOException {
+        System.setProperty("zookeeper.admin.enableServer", "false");
+        Files.writeString(place.folder().resolve("myid"), String.valueOf(place.number() + 1));
+        Properties settings = new Properties();
+        settings.setProperty("tickTime", "2000");
+        settings.setProperty("initLimit", "10");
+        settings.setProperty("syncLimit", "5");
+        settings.setProperty("dataDir", place.folder().toString());
+        Site site = place.site();
+        for (int node = 0; node < Node.COUNT; node++) {
+            settings.setProperty(
+                    "server." + (node + 1),
+                    site.address(node, 1) + ":" + site.port(node, 2) + ";" + site.address(node));
+        }
+        Daemon.start("race-zookeeper", () -> {
+            try {
+                QuorumPeerConfig config = new QuorumPeerConfig();
+                config.parseProperties(settings);
+                new QuorumPeerMain().runFromConfig(config);
+            } catch (QuorumPeerConfig.ConfigException | AdminServerException | IOException e) {
+                Trial.fail(e);
+            }
+        });
+    }
+
+    /** A client with a session of its own. */
+    static CuratorFramework connect(Site site) {
+        CuratorFramework client = CuratorFrameworkFactory.newClient(
+                String.join(",", site.addresses()), new RetryNTimes(RETRIES, RETRY_MILLIS));
+        client.start();
+        return client;
+    }
+}
