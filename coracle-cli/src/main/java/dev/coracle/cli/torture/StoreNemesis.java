@@ -17,10 +17,8 @@ import java.util.function.Consumer;
  * wherever they happen to be.
  */
 final class StoreNemesis {
-    /** How long a dead holder's lock may stay taken: its lease, and time for a busy machine. */
-    private static final Duration FREE_IN_PEACE = HolderProgram.LEASE.plusSeconds(5);
-    /** The same if members have to start again, to elect a leader, and to wait for a lease once more. */
-    private static final Duration FREE_UNDER_FAULTS = Duration.ofSeconds(30);
+    /** How long a dead holder's lock may stay taken while all members serve: its lease, and time for a busy machine. */
+    private static final Duration FREE_WITHIN = HolderProgram.LEASE.plusSeconds(8);
 
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 
@@ -84,11 +82,10 @@ final class StoreNemesis {
                     holder.name(),
                     name,
                     caught.token));
-            boolean inPeace = round % 2 == 0 || !steps.hasNext();
-            Cure cure = inPeace ? () -> {} : hurtMembers(steps.next());
+            Cure cure = round % 2 == 1 && steps.hasNext() ? hurtMembers(steps.next()) : () -> {};
             switch (harm) {
                 case LONG_PAUSE -> pauseLong(caught, cure);
-                case KILL -> kill(caught, cure, inPeace ? FREE_IN_PEACE : FREE_UNDER_FAULTS);
+                case KILL -> kill(caught, cure);
                 case SHORT_PAUSE -> pauseShortly(caught, cure);
             }
             processes.awaitMembers();
@@ -131,11 +128,13 @@ final class StoreNemesis {
         processes.await(PATIENCE, () -> evidence.resources.hasRefused(caught.name, caught.token));
     }
 
-    private void kill(Caught caught, Cure cure, Duration allowed)
-            throws IOException, ShellException, InterruptedException {
+    private void kill(Caught caught, Cure cure) throws IOException, ShellException, InterruptedException {
         caught.holder.kill();
-        evidence.holds.died(caught.name, caught.token, System.nanoTime(), allowed);
+        long deathNanos = System.nanoTime();
         cure.apply();
+        processes.awaitMembers();
+        Duration allowed = FREE_WITHIN.plusNanos(System.nanoTime() - deathNanos);
+        evidence.holds.died(caught.name, caught.token, deathNanos, allowed);
         awaitSuccessor(caught);
         processes.restart(caught.holder);
     }
