@@ -26,7 +26,7 @@ public interface QueryableStateMachine<C, R extends @Nullable Object> extends St
      * <p>The thread that completes the stage also encodes the answer. Unanswered questions count among the member's pending
      * requests, so limit their number.
      *
-     * @param timeLeft after this time the client gets a timeout, and the stage is ignored. Answer "nothing yet" before.
+     * @param timeLeft after this time the stage is ignored, and the client asks again or gets a timeout. Answer "nothing yet" before.
      */
     default CompletionStage<R> queryAsync(C query, Duration timeLeft) {
         return CompletableFuture.completedFuture(query(query));

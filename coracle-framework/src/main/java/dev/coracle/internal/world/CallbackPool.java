@@ -63,7 +63,9 @@ final class CallbackPool implements Executor {
     @Override
     public void execute(Runnable task) {
         if (!blocked || !maybeRunOnSpare(task)) {
-            pool.execute(task);
+            // The task of a CompletableFuture is a ForkJoinTask that never counts as done. Without a wrapper, a spare
+            // thread that runs it would wait for that for ever.
+            pool.execute((Runnable) task::run);
             scheduleCheck();
         }
     }
