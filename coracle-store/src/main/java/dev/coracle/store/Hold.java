@@ -20,7 +20,7 @@ public interface Hold extends AutoCloseable {
     /** Completes when the hold is lost, and also when the store is closed before it. It never completes after {@link #close}. */
     CompletableFuture<Hold> lost();
 
-    /** A condition that is true as long as no later hold exists. It fences a transaction on the same store. */
+    /** A condition that is true as long as the hold's key exists, and so never once a later hold does. It fences a transaction on the same store. */
     Compare guard();
 
     /**

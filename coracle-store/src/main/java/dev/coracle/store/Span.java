@@ -17,6 +17,9 @@ public record Span(ByteString key, ByteString end) {
 
     private static final ByteString UNBOUNDED = ByteString.copyFrom(new byte[1]);
 
+    /** Beyond so many equal bytes, a comparison is worth the buffers that make it faster. */
+    private static final int SHORT_BYTES = 64;
+
     /** Refuses null. */
     public Span {
         Objects.requireNonNull(key, "key");
@@ -85,12 +88,16 @@ public record Span(ByteString key, ByteString end) {
 
     private static int compare(ByteString first, ByteString second) {
         int common = Math.min(first.size(), second.size());
-        for (int i = 0; i < common; i++) {
-            int order = Byte.compareUnsigned(first.byteAt(i), second.byteAt(i));
-            if (order != 0) {
-                return order;
-            }
+        int same = 0;
+        while (same < Math.min(common, SHORT_BYTES) && first.byteAt(same) == second.byteAt(same)) {
+            same++;
         }
-        return first.size() - second.size();
+        if (same == SHORT_BYTES) {
+            int mismatch = first.asReadOnlyByteBuffer().mismatch(second.asReadOnlyByteBuffer());
+            same = mismatch < 0 ? common : mismatch;
+        }
+        return same == common
+                ? first.size() - second.size()
+                : Byte.compareUnsigned(first.byteAt(same), second.byteAt(same));
     }
 }

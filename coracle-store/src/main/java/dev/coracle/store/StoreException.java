@@ -20,7 +20,7 @@ public final class StoreException extends RuntimeException {
         VALUE_GIVEN,
         /** A put has more than one of a lease, a TTL and the order to keep the lease. */
         LEASE_GIVEN,
-        /** The request has more than 1.5 MiB. */
+        /** The request has more than 1.5 MiB, or puts a key of more than 1 MiB. */
         REQUEST_TOO_LARGE,
         /** The request reads too much: use a limit, or read in the order of the keys. */
         RESULT_TOO_LARGE,

@@ -202,6 +202,7 @@ class StoreTest {
             assertThat(leaders.take()).isEmpty();
             Future<Boolean> interruptedAfterwards = THREADS.submit(() -> {
                 candidate.election("report").runWhileLeader("me", hold -> {
+                    hold.lost().cancel(false);
                     tokens.add(hold.token());
                     new CountDownLatch(runs.incrementAndGet() == 1 ? 1 : 0).await();
                 });
@@ -273,10 +274,11 @@ class StoreTest {
     @Test
     void readsAndRevisionsLargerThanAFrameArriveInPages() throws Exception {
         ByteString large = ByteString.copyFrom(new byte[1 << 20]);
+        ByteString padding = large.substring(100);
         long lease = client.keys().grant(PATIENT).get().id();
         for (int i = 10; i < 30; i++) {
             client.keys()
-                    .put(Op.put(ByteString.copyFromUtf8("large/" + i).concat(large), ByteString.EMPTY)
+                    .put(Op.put(ByteString.copyFromUtf8("large/" + i).concat(padding), ByteString.EMPTY)
                             .withLease(lease))
                     .get();
         }
@@ -295,6 +297,28 @@ class StoreTest {
                 client.keys().watch(all.span(), client.keys().revoke(lease).get(), events -> sizes.add(events.size()));
         assertThat(sizes.take()).isEqualTo(20);
         watch.close();
+    }
+
+    @Test
+    void listenersThatBlockLeaveThreadsForRequests() throws Exception {
+        Object monitor = new Object();
+        CountDownLatch blocked = new CountDownLatch(64);
+        CountDownLatch served = new CountDownLatch(300);
+        try (Store watching = connect()) {
+            synchronized (monitor) {
+                for (int i = 0; i < 300; i++) {
+                    watching.election("blocked").watch(leader -> {
+                        blocked.countDown();
+                        synchronized (monitor) {
+                            served.countDown();
+                        }
+                    });
+                }
+                blocked.await();
+                assertThat(watching.counter("beside listeners").add(1)).isEqualTo(1);
+            }
+            served.await();
+        }
     }
 
     @Test

@@ -1,6 +1,7 @@
 package dev.coracle.store.internal.client;
 
 import dev.coracle.RaftException;
+import dev.coracle.store.Store;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.internal.model.Reply;
 import dev.coracle.store.internal.model.Request;
@@ -8,13 +9,19 @@ import dev.coracle.store.internal.wire.Wire;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Sends checked requests to the cluster. Repeats them while the store is starting or a session has expired, and turns refusals
  * into {@link StoreException}s. Thread-safe.
  */
 public final class Requests {
+    private static final Logger LOG = LoggerFactory.getLogger(Store.class);
+
+    private static final long WARNING_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     /** A poll lasts most of this time if nothing happens. */
@@ -24,6 +31,9 @@ public final class Requests {
     private final Scheduler scheduler;
     private final Duration timeout;
     private final SessionPool sessions;
+    private final Quota requests = new Quota("requests", 32 << 20);
+    private final Quota polls = new Quota("watches and waiters", 8 << 20);
+    private final AtomicLong nextWarningNanos;
     private volatile boolean closed;
 
     public Requests(Cluster cluster, Scheduler scheduler, Duration timeout) {
@@ -31,6 +41,7 @@ public final class Requests {
         this.scheduler = scheduler;
         this.timeout = timeout;
         sessions = new SessionPool(cluster);
+        nextWarningNanos = new AtomicLong(scheduler.nanoTime());
     }
 
     public Duration timeout() {
@@ -39,29 +50,40 @@ public final class Requests {
 
     /** Proposes a command in a session, which repeats it as needed and applies it once. */
     public CompletableFuture<Reply> once(Request.Command command, Duration limit) {
-        return send(command, limit, timeLeft -> sessions.propose(command, timeLeft));
+        return send(command, limit, requests, timeLeft -> sessions.propose(command, timeLeft));
     }
 
     /** Proposes a command without a session. An unknown outcome is reported to the caller. */
     public CompletableFuture<Reply> propose(Request.Command command, Duration limit) {
-        return send(command, limit, timeLeft -> cluster.propose(command, timeLeft.get()));
+        return send(command, limit, requests, timeLeft -> cluster.propose(command, timeLeft.get()));
     }
 
     public CompletableFuture<Reply> ask(Request.Question question) {
-        return send(question, timeout, timeLeft -> cluster.ask(question, timeLeft.get()));
+        return send(question, timeout, requests, timeLeft -> cluster.ask(question, timeLeft.get()));
     }
 
     public CompletableFuture<Reply> poll(Request.Question question) {
-        return send(question, POLL_TIMEOUT, timeLeft -> cluster.poll(question, timeLeft.get()));
+        return send(question, POLL_TIMEOUT, polls, timeLeft -> cluster.poll(question, timeLeft.get()));
     }
 
     /** Runs a task after a pause, and returns true, if the request that has failed is worth repeating. */
     public boolean maybeRetry(Throwable failure, Runnable again) {
         boolean worthIt = !hasStopped() && Failures.isTemporary(failure);
         if (worthIt) {
+            maybeWarn(failure);
             scheduler.schedule(again, PAUSE_NANOS);
         }
         return worthIt;
+    }
+
+    /** Nobody else learns why a lock or a watch makes no progress. */
+    private void maybeWarn(Throwable failure) {
+        long dueNanos = nextWarningNanos.get();
+        long nowNanos = scheduler.nanoTime();
+        if (nowNanos - dueNanos >= 0 && nextWarningNanos.compareAndSet(dueNanos, nowNanos + WARNING_NANOS)) {
+            LOG.warn(
+                    "a lock or a watch tries again: {}", Failures.cause(failure).getMessage());
+        }
     }
 
     public boolean hasStopped() {
@@ -79,13 +101,20 @@ public final class Requests {
         CompletableFuture<Reply> send(Supplier<Duration> timeLeft);
     }
 
-    private CompletableFuture<Reply> send(Request request, Duration limit, Sender sender) {
-        CompletableFuture<Reply> outcome = new CompletableFuture<>();
+    private CompletableFuture<Reply> send(Request request, Duration limit, Quota quota, Sender sender) {
+        int sizeBytes;
         try {
-            Wire.check(request);
+            sizeBytes = Wire.check(request);
         } catch (StoreException refusal) {
             return CompletableFuture.failedFuture(refusal);
         }
+        return request instanceof Request.Renew
+                ? begin(sender, limit)
+                : quota.within(sizeBytes, () -> begin(sender, limit));
+    }
+
+    private CompletableFuture<Reply> begin(Sender sender, Duration limit) {
+        CompletableFuture<Reply> outcome = new CompletableFuture<>();
         tryOnce(sender, scheduler.nanoTime() + limit.toNanos(), outcome);
         return outcome;
     }

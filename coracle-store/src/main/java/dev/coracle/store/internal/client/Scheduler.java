@@ -47,6 +47,10 @@ public final class Scheduler implements AutoCloseable {
         timer.schedule(() -> take(number).ifPresent(Runnable::run), delayNanos);
     }
 
+    public synchronized boolean isClosed() {
+        return closed;
+    }
+
     private synchronized Optional<Runnable> take(long number) {
         return Optional.ofNullable(scheduled.remove(number));
     }

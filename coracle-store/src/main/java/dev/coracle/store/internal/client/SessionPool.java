@@ -42,7 +42,7 @@ final class SessionPool {
         if (slot == null) {
             return CompletableFuture.failedFuture(Failures.retryable(
                     RaftException.Kind.OVERLOADED,
-                    "too many writes are pending; at most " + MAX_SESSIONS * WINDOW + " may be"));
+                    "all " + MAX_SESSIONS + " sessions have writes pending; wait for some to end"));
         }
         CompletableFuture<Reply> reply = new CompletableFuture<>();
         var unusedOpened = slot.session.whenComplete((session, notOpened) -> {

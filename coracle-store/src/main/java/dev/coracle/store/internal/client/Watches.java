@@ -28,12 +28,12 @@ public final class Watches {
     private static final Logger LOG = LoggerFactory.getLogger(Store.class);
 
     private final Requests requests;
-    private final Executor callbacks;
+    private final Executor listeners;
     private final Set<Subscription> open = Collections.synchronizedSet(new LinkedHashSet<>());
 
     public Watches(Requests requests, Executor callbacks) {
         this.requests = requests;
-        this.callbacks = callbacks;
+        listeners = new ListenerExecutor(callbacks);
     }
 
     /** Reports the events from a revision on, one revision a call. */
@@ -119,7 +119,7 @@ public final class Watches {
                                     fail(thrown);
                                 }
                             },
-                            callbacks);
+                            listeners);
         }
 
         private void onFailure(Throwable failure, Runnable again) {

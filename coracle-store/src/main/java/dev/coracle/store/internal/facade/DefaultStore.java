@@ -36,7 +36,10 @@ public final class DefaultStore implements Store {
     private final Watches watches;
     private final Keys keys;
     private final Locks locks;
-    private final AtomicBoolean closed = new AtomicBoolean();
+    private final AtomicBoolean closing = new AtomicBoolean();
+
+    /** Completes when the cluster has confirmed the end of the lease and the sessions, or has had its time for that. */
+    private final CompletableFuture<Boolean> signedOff = new CompletableFuture<>();
 
     public DefaultStore(Cluster cluster, World world, Duration leaseTtl, Duration requestTimeout) {
         this.cluster = cluster;
@@ -105,14 +108,14 @@ public final class DefaultStore implements Store {
 
     @Override
     public void close() {
-        if (closed.compareAndSet(false, true)) {
+        if (closing.compareAndSet(false, true)) {
+            scheduler.schedule(() -> signedOff.complete(false), CLOSE_TIMEOUT.toNanos());
             watches.close();
-            CompletableFuture<Boolean> tidied = CompletableFuture.allOf(requests.close(), locks.close(CLOSE_TIMEOUT))
-                    .handle((done, failure) -> true);
-            scheduler.schedule(() -> tidied.complete(false), CLOSE_TIMEOUT.toNanos());
-            var unused = scheduler.join(tidied);
-            scheduler.close();
+            var unused = CompletableFuture.allOf(requests.close(), locks.close(CLOSE_TIMEOUT))
+                    .whenComplete((done, failure) -> signedOff.complete(true));
         }
+        var unused = scheduler.join(signedOff);
+        scheduler.close();
         cluster.close();
     }
 }

@@ -136,8 +136,9 @@ final class Acquisition {
 
     private void onPlaced(Claim claim, Result.Txn result, @Nullable Throwable failure) {
         if (failure != null) {
-            // If the lease is gone, the call has begun again already.
-            if (isCurrent(claim)) {
+            if (!claim.lease.isValid()) {
+                beginAgain(claim);
+            } else if (isCurrent(claim)) {
                 retryOrFail(failure, () -> beginAgain(claim));
             }
         } else if (result.succeeded() && ((Result.Get) result.results().get(1)).count() == 1) {

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class LeaseKeeper {
     private static final int TICKS_PER_TTL = 16;
+
+    /** How soon an unanswered renewal is looked at, and a failed one is repeated. */
+    private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private final Requests requests;
     private final Cluster cluster;
@@ -103,7 +107,8 @@ final class LeaseKeeper {
                 // Unless this one is confirmed, the next follows soon: this one may have gone to a dead leader.
                 nextNanos = nowNanos + ttl.toNanos() / TICKS_PER_TTL * 3 / 2;
             }
-            scheduler.schedule(this::tick, Math.min(leftNanos, ttl.toNanos() / TICKS_PER_TTL));
+            long delayNanos = Math.min(leftNanos, ttl.toNanos() / TICKS_PER_TTL);
+            scheduler.schedule(this::tick, unanswered.isEmpty() ? delayNanos : Math.min(delayNanos, RETRY_NANOS));
         }
 
         private boolean maybeTake(Renewal renewal) {
@@ -111,6 +116,8 @@ final class LeaseKeeper {
                 return false;
             }
             if (renewal.reply.isCompletedExceptionally()) {
+                // An overloaded leader refuses at once, and has room again after its next commit.
+                nextNanos = scheduler.nanoTime();
                 return true;
             }
             if (renewal.reply.join() instanceof Reply.OfLease renewed && renewed.clusterId() == lease.clusterId) {

@@ -63,7 +63,7 @@ final class QueuedElection implements Election {
     /** Returns whether the task has ended while this process led. */
     private static boolean runOnce(QueuedHold hold, Task task) throws InterruptedException {
         Interrupter interrupter = new Interrupter();
-        var unused = hold.lost().thenRun(interrupter::interrupt);
+        hold.onLoss(interrupter::interrupt);
         boolean held;
         try {
             task.run(hold);

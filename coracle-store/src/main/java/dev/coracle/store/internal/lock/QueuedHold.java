@@ -12,6 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** The implementation of {@link Hold}: a claim that is first in its queue. */
 final class QueuedHold implements Hold {
@@ -26,7 +27,9 @@ final class QueuedHold implements Hold {
     /** How the hold has ended: with the reason of its loss, or empty if it was released. The first end counts. */
     private final CompletableFuture<Optional<String>> end = new CompletableFuture<>();
 
-    private final CompletableFuture<Hold> lost = new CompletableFuture<>();
+    /** What {@link #lost} gave last. Guarded by this. */
+    private @Nullable CompletableFuture<Hold> lost;
+
     private final AtomicBoolean closed = new AtomicBoolean();
 
     QueuedHold(Acquisition.Won won, Scheduler scheduler, Duration releaseTimeout, Consumer<Optional<String>> onEnd) {
@@ -34,12 +37,7 @@ final class QueuedHold implements Hold {
         this.releaseTimeout = releaseTimeout;
         claim = won.claim();
         token = won.token();
-        var unusedEnded = end.thenAccept(reason -> {
-            onEnd.accept(reason);
-            if (reason.isPresent()) {
-                scheduler.callbacks().execute(() -> lost.complete(this));
-            }
-        });
+        var unusedEnded = end.thenAccept(onEnd);
         var unusedAbandoned = claim.lost.thenAccept(reason -> end.complete(Optional.of(reason)));
     }
 
@@ -54,8 +52,19 @@ final class QueuedHold implements Hold {
     }
 
     @Override
-    public CompletableFuture<Hold> lost() {
+    public synchronized CompletableFuture<Hold> lost() {
+        // The application may have completed or cancelled the last one itself.
+        if (lost == null || lost.isCompletedExceptionally() || (lost.isDone() && !end.isDone())) {
+            CompletableFuture<Hold> fresh = new CompletableFuture<>();
+            onLoss(() -> scheduler.callbacks().execute(() -> fresh.complete(this)));
+            lost = fresh;
+        }
         return lost;
+    }
+
+    /** Runs an action that does not block, on the thread that notices the loss. */
+    void onLoss(Runnable action) {
+        var unused = end.thenAccept(reason -> reason.ifPresent(text -> action.run()));
     }
 
     @Override
@@ -84,7 +93,7 @@ final class QueuedHold implements Hold {
 
     private void endAt(long deadlineNanos, CompletableFuture<Boolean> done) {
         long leftNanos = deadlineNanos - scheduler.nanoTime();
-        if (leftNanos <= 0) {
+        if (leftNanos <= 0 || scheduler.isClosed()) {
             done.complete(false);
         } else if (!done.isDone()) {
             scheduler.schedule(() -> endAt(deadlineNanos, done), Math.min(leftNanos, STEP_NANOS));

@@ -1,6 +1,7 @@
 package dev.coracle.store.internal.member;
 
 import com.google.protobuf.ByteString;
+import dev.coracle.RaftException;
 import dev.coracle.World;
 import dev.coracle.node.Clock;
 import dev.coracle.store.KeyValue;
@@ -32,6 +33,8 @@ public final class Questions {
     /** How many questions may be queued for the worker. */
     private static final int MAX_QUEUED = 16_384;
 
+    private static final int FAR_REVISIONS = 1000;
+
     private final Waiters waiters;
     private final LeaseTimer leases;
     private final World.Worker worker;
@@ -59,9 +62,7 @@ public final class Questions {
                 return CompletableFuture.completedFuture(Reply.Refused.of(refusal));
             }
         }
-        // The rest of the time is for the reply's way back.
-        long deadlineNanos = clock.nanoTime() + timeLeft.toNanos() / 2;
-        return onWorker(deadlineNanos, answer -> {
+        return onWorker(timeLeft, answer -> {
             if (request instanceof Request.AwaitTurn turn) {
                 awaitTurn(waiters.state(), turn, answer);
             } else if (request instanceof Request.AwaitChanges changes) {
@@ -128,14 +129,20 @@ public final class Questions {
         for (State state = first; ; state = waiters.state()) {
             Reply.Changes changes = Events.read(state, span, cursor, false);
             Request.Cursor next = changes.next();
-            if (!changes.events().isEmpty() || next.revision() <= state.revision()) {
+            // The watch holds the events of a revision back until it knows that it has them all.
+            boolean endsRevision = cursor.skip() > 0 && next.revision() > cursor.revision();
+            // Progress is reported before a wait, which may be refused.
+            boolean hasComeFar = next.revision() - from.revision() > FAR_REVISIONS;
+            if (!changes.events().isEmpty() || next.revision() <= state.revision() || endsRevision || hasComeFar) {
                 answer.future.complete(changes);
                 return;
             }
             Waiters.Listener again = (later, quietRevision) -> awaitChanges(
                     later,
                     span,
-                    quietRevision < next.revision() ? next : new Request.Cursor(next.clusterId(), quietRevision + 1, 0),
+                    quietRevision < next.revision() || next.skip() > 0
+                            ? next
+                            : new Request.Cursor(next.clusterId(), quietRevision + 1, 0),
                     answer);
             if (answer.maybeWait(state, List.of(span), changes, again)) {
                 return;
@@ -144,13 +151,13 @@ public final class Questions {
         }
     }
 
-    private CompletableFuture<Reply> onWorker(long deadlineNanos, Consumer<Answer> work) {
+    private CompletableFuture<Reply> onWorker(Duration timeLeft, Consumer<Answer> work) {
         if (queued.get() >= MAX_QUEUED) {
             return CompletableFuture.completedFuture(new Reply.Refused(
                     StoreException.Kind.OVERLOADED,
                     MAX_QUEUED + " reads are queued on this member, which is the limit; try again"));
         }
-        Answer answer = new Answer(deadlineNanos);
+        Answer answer = new Answer(timeLeft);
         owed.add(answer);
         var unused = answer.future.whenComplete((reply, failure) -> answer.forget());
         if (closed) {
@@ -158,6 +165,17 @@ public final class Questions {
         }
         answer.execute(() -> work.accept(answer));
         return answer.future;
+    }
+
+    /** Fails the answers that the worker has not reached in time. */
+    void expire(long nowNanos) {
+        for (Answer answer : List.copyOf(owed)) {
+            if (nowNanos - answer.deadlineNanos >= 0) {
+                answer.future.completeExceptionally(Failures.retryable(
+                        RaftException.Kind.TIMED_OUT,
+                        "the member did not get to the read in time; others read too much"));
+            }
+        }
     }
 
     void close() {
@@ -169,11 +187,16 @@ public final class Questions {
     /** A reply in the making. */
     private final class Answer {
         final CompletableFuture<Reply> future = new CompletableFuture<>();
-        private final long deadlineNanos;
+        final long deadlineNanos;
+
+        /** When a wait ends. The rest of the time is for the reply's way back. */
+        private final long waitEndNanos;
+
         private volatile Waiters.@Nullable Wait wait;
 
-        Answer(long deadlineNanos) {
-            this.deadlineNanos = deadlineNanos;
+        Answer(Duration timeLeft) {
+            deadlineNanos = clock.nanoTime() + timeLeft.toNanos();
+            waitEndNanos = deadlineNanos - timeLeft.toNanos() / 2;
         }
 
         void execute(Runnable step) {
@@ -194,12 +217,12 @@ public final class Questions {
 
         /** Waits for a change, or replies {@code nothingYet} if the time is up. Returns false if the state is outdated. */
         boolean maybeWait(State seen, List<Span> spans, Reply nothingYet, Waiters.Listener again) {
-            if (clock.nanoTime() - deadlineNanos >= 0) {
+            if (clock.nanoTime() - waitEndNanos >= 0) {
                 future.complete(nothingYet);
                 return true;
             }
             Waiters.Wait added =
-                    new Waiters.Wait(spans, deadlineNanos, (state, quiet) -> execute(() -> again.onEnd(state, quiet)));
+                    new Waiters.Wait(spans, waitEndNanos, (state, quiet) -> execute(() -> again.onEnd(state, quiet)));
             wait = added;
             return waiters.maybeAdd(added, seen);
         }

@@ -57,6 +57,7 @@ public final class StoreMember implements Cluster {
         if (!leads) {
             leadsSinceNanos = nowNanos;
         }
+        questions.expire(nowNanos);
         leads = raft.isLeader();
         if (!leads || !duty.isDone()) {
             return;

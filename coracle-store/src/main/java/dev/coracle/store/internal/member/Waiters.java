@@ -20,6 +20,9 @@ import java.util.TreeMap;
 final class Waiters {
     static final int MAX_WAITING = 4096;
 
+    /** Longer prefixes are filed under their beginning, which bounds the look-ups. */
+    private static final int MAX_PREFIX_BYTES = 256;
+
     /** Hears, once, that a wait has ended. Called on the applier's or the timer's thread, so it only passes the news on. */
     interface Listener {
         /** The spans have had no event from the beginning of the wait up to {@code quietRevision}. */
@@ -77,7 +80,7 @@ final class Waiters {
         }
         all.add(wait);
         for (Span span : wait.spans) {
-            ByteString prefix = commonPrefix(span);
+            ByteString prefix = filedUnder(span);
             index.computeIfAbsent(prefix.size(), length -> new HashMap<>())
                     .computeIfAbsent(prefix, unused -> new LinkedHashSet<>())
                     .add(wait);
@@ -89,13 +92,18 @@ final class Waiters {
     synchronized void remove(Wait wait) {
         all.remove(wait);
         for (Span span : wait.spans) {
-            ByteString prefix = commonPrefix(span);
+            ByteString prefix = filedUnder(span);
             index.computeIfPresent(prefix.size(), (length, byPrefix) -> {
                 byPrefix.computeIfPresent(
                         prefix, (unused, waits) -> waits.remove(wait) && waits.isEmpty() ? null : waits);
                 return byPrefix.isEmpty() ? null : byPrefix;
             });
         }
+    }
+
+    private static ByteString filedUnder(Span span) {
+        ByteString prefix = commonPrefix(span);
+        return prefix.substring(0, Math.min(prefix.size(), MAX_PREFIX_BYTES));
     }
 
     private static ByteString commonPrefix(Span span) {

@@ -23,6 +23,9 @@ public final class Reader {
     /** How many keys one request may look at. */
     private static final long MAX_VISITS = 2_000_000;
 
+    /** Comparing so many bytes of values counts as one more key. */
+    private static final int BYTES_PER_VISIT = 256;
+
     /** The most that an entry takes in a reply beside its key and value. */
     private static final int ENTRY_OVERHEAD_BYTES = 64;
 
@@ -67,7 +70,7 @@ public final class Reader {
             return condition.target() != Compare.Target.VALUE && holds(condition, Long.compare(0, condition.number()));
         }
         for (KeyValue entry : found) {
-            visit();
+            visit(Math.min(entry.value().size(), condition.value().size()));
             int order = switch (condition.target()) {
                 case VERSION -> Long.compare(entry.version(), condition.number());
                 case CREATE_REVISION -> Long.compare(entry.createRevision(), condition.number());
@@ -98,7 +101,7 @@ public final class Reader {
         List<KeyValue> entries = new ArrayList<>();
         if (get.content() != Op.Get.Content.COUNT) {
             for (KeyValue entry : inKeyOrder ? span : sorted(span, get)) {
-                visit();
+                visit(0);
                 if (!get.created().contains(entry.createRevision())
                         || !get.modified().contains(entry.modRevision())) {
                     continue;
@@ -113,7 +116,10 @@ public final class Reader {
     }
 
     private List<KeyValue> sorted(Collection<KeyValue> span, Op.Get get) {
-        span.forEach(entry -> visit());
+        // Charged in advance: how many comparisons a sort really makes may differ between the members' JDKs.
+        long comparisons =
+                get.sort() == Op.Get.Sort.VALUE ? Integer.SIZE - Integer.numberOfLeadingZeros(span.size()) : 0;
+        span.forEach(entry -> visit(comparisons * entry.value().size()));
         Comparator<KeyValue> order = switch (get.sort()) {
             case KEY -> Comparator.comparing(KeyValue::key, Span.ORDER);
             case VERSION -> Comparator.comparingLong(KeyValue::version);
@@ -164,11 +170,13 @@ public final class Reader {
         }
     }
 
-    private void visit() {
-        if (++visits > MAX_VISITS) {
+    private void visit(long comparedBytes) {
+        visits += 1 + comparedBytes / BYTES_PER_VISIT;
+        if (visits > MAX_VISITS) {
             throw new StoreException(
                     StoreException.Kind.RESULT_TOO_LARGE,
-                    "request: it must not look at more than " + MAX_VISITS + " keys; use smaller spans");
+                    "request: it must not look at more than " + MAX_VISITS + " keys, where each " + BYTES_PER_VISIT
+                            + " bytes of compared values count as one; use smaller spans");
         }
     }
 }

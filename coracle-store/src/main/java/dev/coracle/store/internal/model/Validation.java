@@ -19,6 +19,9 @@ public final class Validation {
 
     public static final long MAX_TTL_MILLIS = 9_000_000_000_000L;
 
+    /** A request must have room for any stored key and more, since a paged read continues behind one. */
+    private static final int MAX_KEY_BYTES = 1 << 20;
+
     private static final int MAX_ADVERTISED_CHARS = 4096;
     private static final int MAX_ADVERTISED_MEMBERS = 256;
 
@@ -89,8 +92,9 @@ public final class Validation {
         if (longest > room) {
             throw new StoreException(
                     Kind.TOO_MANY_OPERATIONS,
-                    "transaction: a list of " + longest + " must not be longer than " + room
-                            + "; split the transaction");
+                    "transaction: a list of " + longest + " and the " + (MAX_OPERATIONS - room)
+                            + " of the lists around it exceed " + MAX_OPERATIONS
+                            + "; split the transaction, or nest less");
         }
         txn.conditions().forEach(condition -> checkKey(condition.span().key()));
         txn.success().forEach(op -> checkOperation(op, room - longest));
@@ -105,9 +109,9 @@ public final class Validation {
         } else if (op instanceof Op.Delete delete) {
             checkKey(delete.span().key());
         } else if (op instanceof Op.Add add) {
-            checkKey(add.key());
+            checkStoredKey(add.key());
         } else if (op instanceof Op.Put put) {
-            checkKey(put.key());
+            checkStoredKey(put.key());
             require(
                     !put.keepValue() || put.value().isEmpty(),
                     Kind.VALUE_GIVEN,
@@ -124,6 +128,14 @@ public final class Validation {
 
     private static void checkKey(ByteString key) {
         require(!key.isEmpty(), Kind.EMPTY_KEY, "key: it must not be empty");
+    }
+
+    private static void checkStoredKey(ByteString key) {
+        checkKey(key);
+        if (key.size() > MAX_KEY_BYTES) {
+            throw new StoreException(
+                    Kind.REQUEST_TOO_LARGE, "key: " + key.size() + " bytes, must not exceed " + MAX_KEY_BYTES);
+        }
     }
 
     private static void checkTtl(long millis) {

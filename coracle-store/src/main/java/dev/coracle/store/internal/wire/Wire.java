@@ -23,22 +23,27 @@ public final class Wire {
 
     private Wire() {}
 
-    /** Refuses a request that is invalid or too large. Only one that passes may be encoded. */
-    public static void check(Request request) {
+    /**
+     * Refuses a request that is invalid or too large. Only one that passes may be encoded.
+     *
+     * @return the bytes of its keys and values, roughly
+     */
+    public static int check(Request request) {
         Validation.check(request);
         if (request instanceof Request.Write write) {
-            checkSize(write.txn());
+            return checkSize(write.txn());
         } else if (request instanceof Request.Read read) {
-            checkSize(read.txn());
+            return checkSize(read.txn());
         } else if (request instanceof Request.Page page) {
-            checkSize(Op.all(page.get()));
+            return checkSize(Op.all(page.get()));
         } else if (request instanceof Request.AwaitChanges changes) {
-            checkSize(Op.all(Op.get(changes.span())));
+            return checkSize(Op.all(Op.get(changes.span())));
         }
+        return 0;
     }
 
-    private static void checkSize(Op.Txn txn) {
-        long size;
+    private static int checkSize(Op.Txn txn) {
+        int size;
         try {
             size = OpFormat.TXN.sizeOf(txn);
         } catch (ArithmeticException e) {
@@ -50,6 +55,7 @@ public final class Wire {
                     "request: " + size + " bytes, must not exceed " + MAX_REQUEST_BYTES
                             + "; split the value or the transaction");
         }
+        return size;
     }
 
     /** The enums that travel are declared in the order of their numbers, which the fixtures hold fast. */

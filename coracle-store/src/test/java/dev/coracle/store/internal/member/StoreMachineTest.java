@@ -36,6 +36,7 @@ class StoreMachineTest {
     private long index;
     private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
     private final StoreMachine machine = new StoreMachine(() -> nanos);
+    private final Questions questions;
 
     StoreMachineTest() {
         World.Worker worker = new World.Worker() {
@@ -52,7 +53,8 @@ class StoreMachineTest {
             @Override
             public void close() {}
         };
-        machine.open(CLUSTER, new Questions(machine.waiters(), machine.leases(), worker, () -> nanos));
+        questions = new Questions(machine.waiters(), machine.leases(), worker, () -> nanos);
+        machine.open(CLUSTER, questions);
         apply(new Request.Begin(CLUSTER));
     }
 
@@ -130,6 +132,23 @@ class StoreMachineTest {
 
         assertThat(idle).isCompletedWithValue(nothingBefore(4));
         assertThat(ahead).isCompletedWithValue(nothingBefore(50));
+    }
+
+    @Test
+    void theEndOfARevisionThatWasSplitIsReportedAtOnce() {
+        write(Op.all(Op.put("inside", ""), Op.put("outside", "")));
+
+        assertThat(ask(new Request.AwaitChanges(Span.of("inside"), new Request.Cursor(CLUSTER, 2, 1))))
+                .isCompletedWithValue(nothingBefore(3));
+    }
+
+    @Test
+    void aReadThatTheWorkerDoesNotReachEndsInTime() {
+        CompletableFuture<Reply> answer = machine.queryAsync(new Request.Status(), TIME_LEFT);
+
+        questions.expire(nanos + TIME_LEFT.toNanos());
+
+        assertThatThrownBy(() -> answer.getNow(null)).hasMessageContaining("did not get to the read in time");
     }
 
     @Test

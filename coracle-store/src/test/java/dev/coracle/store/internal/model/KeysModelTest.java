@@ -219,6 +219,33 @@ class KeysModelTest {
     }
 
     @Test
+    void comparingLongValuesCountsAgainstTheWorkOfARequest() {
+        for (int i = 0; i < 20; i++) {
+            store.write(Op.put(bytes("k" + i), ByteString.copyFrom(new byte[1 << 20])));
+        }
+        Op sorted = Op.get(Span.all()).sortedBy(Op.Get.Sort.VALUE, false).withContent(Op.Get.Content.KEYS);
+
+        assertThat(store.write(sorted).results()).hasSize(1);
+        assertThat(store.refusal(Collections.nCopies(10, sorted).toArray(Op[]::new)))
+                .isEqualTo(Kind.RESULT_TOO_LARGE);
+        assertThat(store.refusal(Op.put("k".repeat((1 << 20) + 1), ""))).isEqualTo(Kind.REQUEST_TOO_LARGE);
+    }
+
+    @Test
+    void longKeysAreOrderedLikeShortOnes() {
+        for (int length : new int[] {0, 63, 64, 65, 1000}) {
+            String same = "x".repeat(length);
+            List<ByteString> keys = List.of(bytes(same), bytes(same + "a"), bytes(same + "ab"), bytes(same + "\u0080"));
+            for (int i = 0; i < keys.size(); i++) {
+                for (int j = 0; j < keys.size(); j++) {
+                    assertThat(Integer.signum(Span.ORDER.compare(keys.get(i), keys.get(j))))
+                            .isEqualTo(Integer.compare(i, j));
+                }
+            }
+        }
+    }
+
+    @Test
     void anotherClusterContinuesAboveTheCalendarAndAboveItsOwnRevision() {
         store.write(Op.put("a", "1"));
         store.apply(new Request.Begin(7));
