@@ -79,9 +79,9 @@ public final class Backend {
         return machine.state();
     }
 
-    /** This member's state, once the store has started. */
+    /** This member's state, once the store has started. It has every event that a watch has been sent. */
     public CompletableFuture<State> startedState() {
-        return machine.isReady() ? CompletableFuture.completedFuture(machine.state()) : latestState();
+        return machine.isReady() ? CompletableFuture.completedFuture(feed().state()) : latestState();
     }
 
     /** A state with all writes that were confirmed before this call. */
