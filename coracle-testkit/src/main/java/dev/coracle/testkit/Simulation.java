@@ -76,8 +76,8 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
     }
 
     /** The same with a workload of this module: a store of registers and lists. */
-    public static Simulation<?, ?, ?> ofStore() {
-        return of(StoreWorkload::new);
+    public static Simulation<?, ?, ?> ofRegisters() {
+        return of(RegisterWorkload::new);
     }
 
     /** The same with these faults alone, of which each seed has some. */

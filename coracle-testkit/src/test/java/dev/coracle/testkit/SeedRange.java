@@ -96,7 +96,7 @@ final class SeedRange {
 
     private void runOne(long seed) {
         try {
-            add(seed, Simulation.ofStore().run(seed, calls::addAll));
+            add(seed, Simulation.ofRegisters().run(seed, calls::addAll));
         } catch (Violation broken) {
             fail(broken.getMessage() + "\nagain: ./coracle simulate --seed " + seed + " --seeds 1 --trace");
         } catch (RuntimeException | Error broken) {

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
  * -Dcoracle.hashes.compare=FILE} compares with what was written, perhaps on another JVM.
  */
 class SimulationTest {
-    private static final Simulation<?, ?, ?> ALL = Simulation.ofStore();
+    private static final Simulation<?, ?, ?> ALL = Simulation.ofRegisters();
     /** Enough for every fault to happen. {@link SimulationLongTest} runs them all, and many more. */
     private static final int SEEDS = Integer.getInteger("coracle.seeds", 25);
 

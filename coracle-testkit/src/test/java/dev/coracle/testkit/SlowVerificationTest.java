@@ -13,7 +13,7 @@ class SlowVerificationTest {
 
     @Test
     void slowMembersAreNamedAndTheOthersCompared() {
-        StoreWorkload store = new StoreWorkload();
+        RegisterWorkload store = new RegisterWorkload();
         try (var cluster =
                 new SimulatedCluster<>(1, store::newMachine, store.commands(), store.results(), builder -> builder)) {
             IntStream.range(0, 3).forEach(host -> cluster.addHost());

@@ -6,8 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** Puts, swaps, appends, additions and reads on a few keys of a {@link StoreMachine}, with values that are all different. */
-final class StoreWorkload implements Workload<String, String, StoreMachine> {
+/** Puts, swaps, appends, additions and reads on a few keys of a {@link RegisterMachine}, with values that are all different. */
+final class RegisterWorkload implements Workload<String, String, RegisterMachine> {
     private static final int REGISTERS = 4;
     private static final int LISTS = 2;
 
@@ -17,8 +17,8 @@ final class StoreWorkload implements Workload<String, String, StoreMachine> {
     private int values;
 
     @Override
-    public StoreMachine newMachine() {
-        return new StoreMachine();
+    public RegisterMachine newMachine() {
+        return new RegisterMachine();
     }
 
     @Override
@@ -32,7 +32,7 @@ final class StoreWorkload implements Workload<String, String, StoreMachine> {
     }
 
     @Override
-    public Action<String, String, StoreMachine> next(RandomGenerator random) {
+    public Action<String, String, RegisterMachine> next(RandomGenerator random) {
         int kind = random.nextInt(10);
         if (kind < 5) {
             return Action.command(anyCommand(random));
@@ -63,7 +63,7 @@ final class StoreWorkload implements Workload<String, String, StoreMachine> {
                 : "put " + key + " " + value;
     }
 
-    private static Action<String, String, StoreMachine> get(String key) {
+    private static Action<String, String, RegisterMachine> get(String key) {
         return Action.query("get " + key, store -> store.get(key));
     }
 
@@ -82,12 +82,12 @@ final class StoreWorkload implements Workload<String, String, StoreMachine> {
     }
 
     @Override
-    public List<Action<String, String, StoreMachine>> lastQueries() {
-        return keys().stream().map(StoreWorkload::get).toList();
+    public List<Action<String, String, RegisterMachine>> lastQueries() {
+        return keys().stream().map(RegisterWorkload::get).toList();
     }
 
     @Override
     public Model<String, Object, String> model() {
-        return new StoreModel();
+        return new RegisterModel();
     }
 }

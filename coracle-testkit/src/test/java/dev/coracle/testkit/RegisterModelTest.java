@@ -11,11 +11,11 @@ import java.util.SplittableRandom;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 
-class StoreModelTest {
+class RegisterModelTest {
     private static final int RUNS = 200;
     private static final int STEPS = 40;
 
-    private final StoreModel model = new StoreModel();
+    private final RegisterModel model = new RegisterModel();
 
     /** And what the model says to make a search shorter holds of everything that the machine does. */
     @Test
@@ -28,7 +28,7 @@ class StoreModelTest {
     }
 
     private void compare(String key, SplittableRandom random) {
-        StoreMachine machine = new StoreMachine();
+        RegisterMachine machine = new RegisterMachine();
         List<String> inputs = new ArrayList<>();
         List<String> outputs = new ArrayList<>();
         Set<String> states = new LinkedHashSet<>(List.of(model.initial()));

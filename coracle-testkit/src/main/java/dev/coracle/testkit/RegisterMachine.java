@@ -11,7 +11,7 @@ import java.util.TreeMap;
  * n} and {@code append k v}, which give what the key holds then or, for a {@code cas} that does not fit, {@code no}; and
  * the empty text, which does nothing. Each element of a list stands behind a comma, the first one too.
  */
-final class StoreMachine implements StateMachine<String, String> {
+final class RegisterMachine implements StateMachine<String, String> {
     private final TreeMap<String, String> values = new TreeMap<>();
 
     /** What a key holds. */

@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** What a {@link StoreMachine} does with one key. */
-final class StoreModel implements Model<String, Object, String> {
+/** What a {@link RegisterMachine} does with one key. */
+final class RegisterModel implements Model<String, Object, String> {
     private static final String COMMA = ",";
 
     @Override
