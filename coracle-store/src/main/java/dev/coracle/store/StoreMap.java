@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 
 /**
- * A replicated map with text keys. All methods are linearizable, and block for up to the request timeout. They throw {@link
+ * A replicated map with text keys. All methods are linearizable, and each request blocks for up to the request timeout. They throw {@link
  * StoreException} if the store refuses, and {@link RaftException} if the cluster fails; its certainty says whether a change may
  * have been made. No change is ever made twice. A method that sets a value without a TTL makes the entry permanent.
  *
@@ -42,12 +42,13 @@ public interface StoreMap<V> {
     /** The same for a key that is removed after a time. */
     boolean putIfAbsent(String key, V value, Duration ttl);
 
-    /** Sets a key if its value equals {@code expected}, and tells whether it did. */
+    /** Sets a key if its value equals {@code expected}, and tells whether it did. It may block as long as {@link #compute}. */
     boolean replace(String key, V expected, V value);
 
     /**
      * Replaces a key's value, or its absence, by what a function makes of it, and returns that. The function runs on the
-     * calling thread, and again if the key has changed meanwhile.
+     * calling thread, and again if the key has changed meanwhile. No try begins after the request timeout. Each is a read and a
+     * write with a whole timeout of their own, so the call may block for three timeouts.
      */
     Optional<V> compute(String key, UnaryOperator<Optional<V>> function);
 
