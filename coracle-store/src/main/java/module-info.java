@@ -1,5 +1,5 @@
 /** Locks, elections, maps and counters on one replicated key-value store. */
-@SuppressWarnings("module") // dev.coracle.etcd is built later, so the compiler cannot find it
+@SuppressWarnings("module") // The friends are built later, so the compiler cannot find them.
 module dev.coracle.store {
     requires transitive dev.coracle;
     requires org.pcollections;
@@ -8,13 +8,18 @@ module dev.coracle.store {
 
     exports dev.coracle.store;
     exports dev.coracle.store.internal.client to
-            dev.coracle.etcd;
+            dev.coracle.etcd,
+            dev.coracle.testkit;
     exports dev.coracle.store.internal.facade to
-            dev.coracle.etcd;
+            dev.coracle.etcd,
+            dev.coracle.testkit;
     exports dev.coracle.store.internal.member to
-            dev.coracle.etcd;
+            dev.coracle.etcd,
+            dev.coracle.testkit;
     exports dev.coracle.store.internal.model to
-            dev.coracle.etcd;
+            dev.coracle.etcd,
+            dev.coracle.testkit;
     exports dev.coracle.store.internal.wire to
-            dev.coracle.etcd;
+            dev.coracle.etcd,
+            dev.coracle.testkit;
 }

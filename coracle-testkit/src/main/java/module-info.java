@@ -2,6 +2,7 @@
 module dev.coracle.testkit {
     requires transitive dev.coracle;
     requires transitive dev.coracle.sim;
+    requires transitive dev.coracle.store;
     requires org.slf4j;
     requires static ch.qos.logback.classic;
     requires static ch.qos.logback.core;

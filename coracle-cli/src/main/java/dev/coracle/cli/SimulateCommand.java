@@ -39,6 +39,11 @@ import picocli.CommandLine.Spec;
 final class SimulateCommand implements Callable<Integer> {
     private static final long PROGRESS_NANOS = Duration.ofSeconds(5).toNanos();
 
+    @Option(
+            names = "--store",
+            description = "Simulates a store, with processes that use its locks, elections, maps and counters.")
+    private boolean store;
+
     @Option(names = "--seed", paramLabel = "S", description = "The first seed. Default: ${DEFAULT-VALUE}.")
     private long first = 1;
 
@@ -94,7 +99,7 @@ final class SimulateCommand implements Callable<Integer> {
         require(count == null || count > 0, "--seeds: " + count + " must be greater than 0");
         require(minutes == null || minutes > 0, "--minutes: " + minutes + " must be greater than 0");
         require(nodes >= 0 && nodes <= 9, "--nodes: " + nodes + " must be from 1 to 9");
-        Simulation<?, ?, ?> simulation = Simulation.ofRegisters().hosts(nodes);
+        Simulation<?, ?, ?> simulation = (store ? Simulation.ofStore() : Simulation.ofRegisters()).hosts(nodes);
         if (System.getenv("CORACLE_LOG") == null) {
             // Nodes that fail, and say why, are what simulations are made of.
             ((Logger) LoggerFactory.getLogger("dev.coracle")).setLevel(Level.OFF);
@@ -177,7 +182,7 @@ final class SimulateCommand implements Callable<Integer> {
 
     /** What decides about a seed's world besides the seed. */
     private String options() {
-        String options = nodes == 0 ? "" : " --nodes " + nodes;
+        String options = (store ? " --store" : "") + (nodes == 0 ? "" : " --nodes " + nodes);
         return faults == null
                 ? options
                 : options + " --faults "

@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -50,34 +51,74 @@ final class Aftermath {
             cluster.run(WHILE);
             recover();
         } while (cluster.starts() != starts);
-        List<Integer> members = new ArrayList<>();
-        for (int host = 0; host < cluster.hosts(); host++) {
-            if (operator.isMember(host)) {
-                members.add(host);
-            }
-        }
+        List<Integer> members = members();
         int chosen = members.get(random.nextInt(members.size()));
         int action = random.nextInt(6);
         if (members.size() == 1) {
             // Nobody else could tell it from a copy.
             action = 3 + action % 3;
         }
-        // A member may run on with a rotten file, but its directory is then refused as damaged, whatever else is wrong.
-        int sound = operator.hasSoundDisk(chosen)
-                ? chosen
-                : members.stream().filter(operator::hasSoundDisk).findFirst().orElseThrow();
+        int sound = soundOne(chosen, members);
         try {
             switch (action) {
                 case 0 -> putBackOlderCopy(sound);
                 case 1 -> startClone(sound, cluster.host(sound).disk().copy());
                 case 2 -> startClone(sound, copyOfStopped(sound));
-                case 3 -> restoreBackup(chosen);
+                case 3 -> beginWith(restoreBackup(chosen, () -> {}));
                 case 4 -> leaveWhileOthersAreDown(chosen);
-                default -> beginAnew(sound);
+                default -> beginWith(beginAnew(sound));
             }
         } catch (IOException | StartException | StorageException e) {
-            throw new Violation(Invariant.RECOVERY, "a directory cannot be used: " + e, e);
+            throw unusable(e);
         }
+    }
+
+    /**
+     * Replaces the cluster by one of a single member, from a backup or from a survivor that is behind.
+     *
+     * @param meanwhile lets time pass, in which the old cluster does what the new one will not know
+     * @return the host of the new member, which is starting
+     */
+    int goBack(Runnable meanwhile) {
+        List<Integer> members = members();
+        int first = soundOne(members.get(random.nextInt(members.size())), members);
+        try {
+            if (random.nextBoolean()) {
+                first = restoreBackup(first, meanwhile);
+            } else {
+                cluster.crash(first);
+                meanwhile.run();
+                first = beginAnew(first);
+            }
+        } catch (IOException | StartException | StorageException e) {
+            throw unusable(e);
+        }
+        cluster.agreement().forget();
+        operator.retireAllBut(first);
+        cluster.startFounder(first, List.of());
+        return first;
+    }
+
+    private List<Integer> members() {
+        List<Integer> members = new ArrayList<>();
+        for (int host = 0; host < cluster.hosts(); host++) {
+            if (operator.isMember(host)) {
+                members.add(host);
+            }
+        }
+        return members;
+    }
+
+    /** A member may run on with a rotten file, but its directory is then refused as damaged, whatever else is wrong. */
+    private int soundOne(int chosen, List<Integer> members) {
+
+        return operator.hasSoundDisk(chosen)
+                ? chosen
+                : members.stream().filter(operator::hasSoundDisk).findFirst().orElseThrow();
+    }
+
+    private static Violation unusable(Exception cause) {
+        return new Violation(Invariant.RECOVERY, "a directory cannot be used: " + cause, cause);
     }
 
     private void until(Invariant invariant, BooleanSupplier condition, String otherwise) {
@@ -140,13 +181,12 @@ final class Aftermath {
         }
     }
 
-    private void restoreBackup(int host) throws IOException, StartException, StorageException {
-        Raft<?, ?, ?> member = cluster.member(host);
-        if (member == null) {
-            return;
-        }
+    /** Returns the new host that has the backup. */
+    private int restoreBackup(int host, Runnable meanwhile) throws IOException, StartException, StorageException {
+        Raft<?, ?, ?> member = Objects.requireNonNull(cluster.member(host));
         ByteArrayOutputStream backup = new ByteArrayOutputStream();
         member.backup(backup);
+        meanwhile.run();
         int first = cluster.addHost();
         operator.added();
         loseAll(cluster.id(host));
@@ -155,10 +195,10 @@ final class Aftermath {
                 first,
                 world -> StoppedMember.restore(
                         new ByteArrayInputStream(backup.toByteArray()), SimulatedCluster.DIRECTORY, null, world));
-        beginWith(first);
+        return first;
     }
 
-    private void beginAnew(int survivor) throws IOException, StartException, StorageException {
+    private int beginAnew(int survivor) throws IOException, StartException, StorageException {
         Raft<?, ?, ?> running = cluster.member(survivor);
         if (running != null && !cluster.skips().isEmpty()) {
             // With a snapshot, the new cluster needs no setting for the skipped entries.
@@ -171,7 +211,7 @@ final class Aftermath {
                 member.beginNewCluster();
             }
         });
-        beginWith(survivor);
+        return survivor;
     }
 
     /** Cuts all power. The members are not started any more. */

@@ -15,10 +15,12 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -48,24 +50,37 @@ final class Agreement<C, R extends @Nullable Object> {
 
     private record Taken(long state, Source by) {}
 
-    private final Supplier<? extends StateMachine<C, R>> machines;
     private final Codec<C> commands;
     private final Codec<R> results;
-    private final List<Applied> applied = new ArrayList<>();
+
+    /** Null for a command that is forgotten. */
+    private final List<@Nullable Applied> applied = new ArrayList<>();
+
     private final Map<Long, Taken> snapshots = new HashMap<>();
     private @Nullable Violation violation;
     private long restored;
     private boolean diagnosing;
+    private Consumer<StateMachine<C, R>> afterApply = machine -> {};
 
-    Agreement(Supplier<? extends StateMachine<C, R>> machines, Codec<C> commands, Codec<R> results) {
-        this.machines = machines;
+    Agreement(Codec<C> commands, Codec<R> results) {
         this.commands = commands;
         this.results = results;
     }
 
     /** A state machine under watch, for one run of the member of that name. */
-    Watched watch(String member) {
-        return new Watched(member, machines.get());
+    Watched watch(String member, StateMachine<C, R> machine) {
+        return new Watched(member, machine);
+    }
+
+    /** Sets who looks at the state machine of the member that is the first to apply a command. */
+    void setAfterApply(Consumer<StateMachine<C, R>> observer) {
+        afterApply = observer;
+    }
+
+    /** Forgets what was applied, since the cluster goes on from an older state. No member may run. */
+    void forget() {
+        Collections.fill(applied, null);
+        snapshots.clear();
     }
 
     /**
@@ -120,7 +135,9 @@ final class Agreement<C, R extends @Nullable Object> {
             applied.add(now);
         } else {
             Applied first = applied.get((int) count - 1);
-            if (first.command != now.command) {
+            if (first == null) {
+                applied.set((int) count - 1, now);
+            } else if (first.command != now.command) {
                 fail(
                         Invariant.STATE_MACHINE_SAFETY,
                         "command " + count + " is another one on " + member + " than on " + first.by.member + ": "
@@ -214,8 +231,12 @@ final class Agreement<C, R extends @Nullable Object> {
         }
 
         private void noteResult(C command, long commandPrint, long resultPrint, @Nullable Object result) {
+            boolean first = count >= applied.size() || applied.get((int) count) == null;
             count++;
             onApplied(count, command, new Applied(commandPrint, resultPrint, text(result), source));
+            if (first) {
+                afterApply.accept(machine);
+            }
         }
 
         @Override

@@ -110,6 +110,16 @@ final class Calls {
         });
     }
 
+    /** Notes a call that returns at once. */
+    void note(String name) {
+        made.add(name);
+    }
+
+    /** Checks that a call ends in time which a process is making itself. */
+    void watch(SimProcess process, String name, Duration timeout, CompletableFuture<?> outcome) {
+        watch(new Pending(process, name, outcome), timeout);
+    }
+
     private void watch(Pending call, Duration timeout) {
         made.add(call.name);
         pending.add(call);

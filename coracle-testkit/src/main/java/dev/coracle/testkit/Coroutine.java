@@ -1,5 +1,6 @@
 package dev.coracle.testkit;
 
+import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
@@ -23,29 +24,50 @@ final class Coroutine {
     private final Semaphore back = new Semaphore(0);
     private boolean ended;
     private boolean killed;
+    private boolean interrupted;
     private @Nullable Throwable thrown;
 
-    /** Runs code until it waits or ends. */
-    Coroutine(Runnable code) {
-        Thread thread = new Thread(
-                () -> {
-                    goOn.acquireUninterruptibly();
-                    CURRENT.set(this);
-                    try {
-                        code.run();
-                    } catch (EndedError e) {
-                        // As a process that was killed.
-                    } catch (Throwable e) {
-                        thrown = e;
-                    } finally {
-                        ended = true;
-                        back.release();
-                    }
-                },
-                "simulated-start");
+    /**
+     * Runs code until it waits or ends.
+     *
+     * @param process runs what lets the code go on after an interrupt
+     */
+    Coroutine(Runnable code, Executor process) {
+        Thread thread = new Thread("simulated-thread") {
+            @Override
+            public void run() {
+                runToEnd(code);
+            }
+
+            /** The real flag of a waiting thread would be set and cleared at moments that no seed decides. */
+            @Override
+            public void interrupt() {
+                if (equals(currentThread())) {
+                    super.interrupt();
+                } else {
+                    interrupted = true;
+                    process.execute(Coroutine.this::resume);
+                }
+            }
+        };
         thread.setDaemon(true);
         thread.start();
         resume();
+    }
+
+    private void runToEnd(Runnable code) {
+        goOn.acquireUninterruptibly();
+        CURRENT.set(this);
+        try {
+            code.run();
+        } catch (EndedError e) {
+            // As a process that was killed.
+        } catch (Throwable e) {
+            thrown = e;
+        } finally {
+            ended = true;
+            back.release();
+        }
     }
 
     /** The one that runs on this thread; null if that is the simulation's own. */
@@ -63,7 +85,7 @@ final class Coroutine {
         if (thrown != null) {
             Throwable cause = thrown;
             thrown = null;
-            throw new AssertionError("a simulated start broke", cause);
+            throw new AssertionError("a simulated thread broke: " + cause, cause);
         }
     }
 
@@ -81,6 +103,10 @@ final class Coroutine {
         }
         if (killed) {
             throw new EndedError();
+        }
+        if (interrupted) {
+            interrupted = false;
+            Thread.currentThread().interrupt();
         }
     }
 }

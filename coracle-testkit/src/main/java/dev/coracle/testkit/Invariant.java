@@ -59,5 +59,17 @@ public enum Invariant {
     /** A verification covers what was acknowledged before, and reports no difference between equal states. */
     EQUAL_STATES_VERIFY,
     /** No member meets an entry that needs a newer version of the application. */
-    VERSIONS_SUFFICE
+    VERSIONS_SUFFICE,
+    /** A store's lock has one valid hold at most, unless a clock jumps, its key is deleted, or the cluster is restored. */
+    ONE_VALID_HOLD,
+    /** Whatever happens, a later hold has a higher token, and an earlier one's guard fails, unless the calendar goes back. */
+    TOKENS_RISE,
+    /** Neither a dead holder nor an abandoned attempt blocks a lock for longer than a stated time. */
+    LOCKS_BECOME_FREE,
+    /** A watch reports every change once and in order. */
+    WATCHES_COMPLETE,
+    /** A key with a TTL or a lease is removed after its time, and never earlier. */
+    KEYS_EXPIRE,
+    /** The calls of a store throw, interrupt and report a loss as their documentation says. */
+    STORE_CONTRACT
 }

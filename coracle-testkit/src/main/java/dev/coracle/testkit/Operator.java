@@ -47,6 +47,9 @@ final class Operator {
 
         /** Its id if its disk has rotted, until it refuses that; 0 for none. */
         private long rottenId;
+
+        /** Whether its cluster was replaced by another one, so that it is not started again. */
+        private boolean retired;
     }
 
     Operator(SimulatedCluster<?, ?> cluster, int firstHosts) {
@@ -189,6 +192,13 @@ final class Operator {
         places.get(host).rottenId = id;
     }
 
+    /** The cluster is replaced by one that has only the member on this host. */
+    void retireAllBut(int host) {
+        for (int other = 0; other < places.size(); other++) {
+            places.get(other).retired = other != host;
+        }
+    }
+
     // ---- what is done about it
 
     /** Starts a member again, as one would who reads what it said when it stopped. */
@@ -256,7 +266,7 @@ final class Operator {
         for (int host = 0; host < cluster.hosts(); host++) {
             long id = cluster.id(host);
             boolean wanted = members.isEmpty() || members.stream().anyMatch(member -> member.id() == id);
-            if (wanted && !cluster.isUp(host)) {
+            if (wanted && !places.get(host).retired && !cluster.isUp(host)) {
                 start(host);
             }
         }

@@ -106,7 +106,7 @@ final class SimProcess {
 
     /** Runs something that may wait. */
     void start(Runnable code) {
-        after(0, () -> coroutines.add(new Coroutine(code)));
+        after(0, () -> coroutines.add(new Coroutine(code, wake -> after(0, wake))));
     }
 
     /** Stops all that goes on for a while, from now on: an earlier pause may end sooner. */
@@ -287,7 +287,7 @@ final class SimProcess {
         }
 
         @Override
-        public void await(CompletableFuture<?> future) {
+        public void await(CompletableFuture<?> future) throws InterruptedException {
             Coroutine current = Coroutine.current();
             if (current == null) {
                 letTimePass(future);
@@ -300,12 +300,23 @@ final class SimProcess {
                 return;
             }
             var unused = future.whenComplete((value, failure) -> after(0, current::resume));
-            current.pause();
+            while (!future.isDone()) {
+                if (Thread.interrupted()) {
+                    throw new InterruptedException();
+                }
+                current.pause();
+            }
         }
 
         @Override
         public void beforeWait(CompletableFuture<?> future) {
-            await(future);
+            try {
+                await(future);
+            } catch (InterruptedException e) {
+                // The wait that follows would hold up the whole simulation.
+                beforeWait(future);
+                Thread.currentThread().interrupt();
+            }
         }
 
         /** The test itself waits, on the thread that runs the simulation. */

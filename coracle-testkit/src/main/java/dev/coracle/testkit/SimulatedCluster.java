@@ -36,6 +36,7 @@ import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
@@ -106,6 +107,7 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
     private final Events events = new Events();
     private final SimulatedNetwork network;
     private final Agreement<C, R> agreement;
+    private final Function<Host, StateMachine<C, R>> machines;
     private final Codec<C> commands;
     private final Codec<R> results;
     private final UnaryOperator<RaftBuilder<C, R, StateMachine<C, R>>> settings;
@@ -125,6 +127,7 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
 
     private @Nullable Consumer<String> diary;
     private Runnable atHandover = () -> {};
+    private IntConsumer afterStart = host -> {};
 
     /**
      * A world without hosts.
@@ -138,6 +141,17 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
             Codec<C> commands,
             Codec<R> results,
             UnaryOperator<RaftBuilder<C, R, ? extends StateMachine<C, R>>> settings) {
+        this(seed, commands, results, host -> machines.get(), settings);
+    }
+
+    /** The same for state machines that depend on their host. */
+    SimulatedCluster(
+            long seed,
+            Codec<C> commands,
+            Codec<R> results,
+            Function<Host, StateMachine<C, R>> machines,
+            UnaryOperator<RaftBuilder<C, R, ? extends StateMachine<C, R>>> settings) {
+        this.machines = machines;
         this.random = new SplittableRandom(seed);
         this.network = new SimulatedNetwork(events, random.split(), new SimulatedNetwork.Observer() {
             @Override
@@ -155,7 +169,7 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
                         + message.to() + (failed ? " did not arrive" : " arrived"));
             }
         });
-        this.agreement = new Agreement<>(machines, commands, results);
+        this.agreement = new Agreement<>(commands, results);
         this.commands = commands;
         this.results = results;
         this.builders = (host, machine) -> Raft.builder(machine, commands, results);
@@ -195,6 +209,11 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
     /** Sets how the configuration of a member begins, for an application that differs from host to host. */
     void setBuilders(BiFunction<Host, StateMachine<C, R>, RaftBuilder<C, R, StateMachine<C, R>>> value) {
         builders = value;
+    }
+
+    /** Sets what the process on a host does next when its member has started. */
+    void setAfterStart(IntConsumer action) {
+        afterStart = action;
     }
 
     // ---- hosts and members
@@ -275,7 +294,7 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
     private void start(int number, UnaryOperator<RaftBuilder<C, R, StateMachine<C, R>>> mode) {
         Seat seat = seat(number);
         SimProcess process = seat.host.boot(network, turned -> afterTurn(number, seat, turned), this::awaitAnswer);
-        Agreement<C, R>.Watched machine = agreement.watch("member " + number);
+        Agreement<C, R>.Watched machine = agreement.watch("member " + number, machines.apply(seat.host));
         seat.machine = machine;
         seat.raft = null;
         seat.startFailure = null;
@@ -299,6 +318,7 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
                 seat.raft = started;
                 note("host " + number + ": node " + started.id() + " has started");
                 var unused = started.stopped().thenAccept(reason -> stopped(seat, process, reason));
+                afterStart.accept(number);
             } catch (StartException | StorageException e) {
                 seat.startFailure = e;
                 if (String.valueOf(e.getMessage()).contains(", and this member has application version")) {

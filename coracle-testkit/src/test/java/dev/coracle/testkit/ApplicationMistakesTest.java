@@ -99,10 +99,10 @@ class ApplicationMistakesTest {
 
     /** One member restores another's late snapshot over an older state, and both continue. */
     private static Violation violationOf(String mistake) throws IOException {
-        Agreement<String, String> agreement = new Agreement<>(() -> new Names(mistake), Codec.utf8(), Codec.utf8());
+        Agreement<String, String> agreement = new Agreement<>(Codec.utf8(), Codec.utf8());
         agreement.diagnoseSnapshots();
-        var leader = agreement.watch("member 0");
-        var follower = agreement.watch("member 1");
+        var leader = agreement.watch("member 0", new Names(mistake));
+        var follower = agreement.watch("member 1", new Names(mistake));
         List.of("ada", "ada", "ben").forEach(leader::apply);
         follower.apply("ada");
         ByteArrayOutputStream snapshot = new ByteArrayOutputStream();

@@ -8,7 +8,6 @@ import dev.coracle.ClusterClient;
 import dev.coracle.Raft;
 import dev.coracle.RaftClient;
 import java.io.IOException;
-import java.lang.reflect.Modifier;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.EnumSet;
@@ -16,7 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
@@ -79,14 +77,7 @@ class SimulationTest {
 
     @Test
     void everyPublicCallIsMadeDuringTheFaultsOrHasAReason() {
-        // A list: an overload with as many parameters as another one shows as a call that is not made.
-        List<String> calls = Stream.of(Raft.class, RaftClient.class, ClientSession.class, ClusterClient.class)
-                .flatMap(type -> Stream.of(type.getMethods())
-                        .filter(method -> method.getDeclaringClass() != Object.class)
-                        .filter(method -> !Modifier.isStatic(method.getModifiers()) && !method.isBridge())
-                        .map(method ->
-                                type.getSimpleName() + "." + method.getName() + "/" + method.getParameterCount()))
-                .toList();
+        List<String> calls = PublicCalls.of(Raft.class, RaftClient.class, ClientSession.class, ClusterClient.class);
         Set<String> covered = new TreeSet<>(sum.calls());
         REASONS.values().forEach(covered::addAll);
 

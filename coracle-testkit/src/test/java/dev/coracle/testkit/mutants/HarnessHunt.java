@@ -10,11 +10,11 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** Runs seeds over a copy of the project with a bug in it, in their order, until one shows it. */
+/** Runs seeds over a copy of the project with a bug in it, in their order, until one shows it. A bug in the store is hunted by the store's simulation. */
 final class HarnessHunt {
     private static final List<Path> FOLDERS = Stream.concat(
                     ProjectCopy.mainClasses(
-                            "core", "codec", "node", "wal", "transport-grpc", "framework", "sim", "testkit")
+                            "core", "codec", "node", "wal", "transport-grpc", "framework", "sim", "store", "testkit")
                             .stream(),
                     Stream.of(ProjectCopy.testClasses("testkit")))
             .toList();
@@ -44,10 +44,11 @@ final class HarnessHunt {
     }
 
     private static Optional<Found> search(Map<String, String> sources, int seeds) throws Exception {
+        boolean store = sources.keySet().stream().anyMatch(file -> file.startsWith("store/"));
         Map<String, byte[]> changed = ProjectCopy.compile(FOLDERS, sources);
         try (ProjectCopy copy = new ProjectCopy(FOLDERS, changed)) {
             for (long seed = 1; seed <= seeds; seed++) {
-                String invariant = String.valueOf(copy.call("testkit.mutants.SeedWorld", "run", seed));
+                String invariant = String.valueOf(copy.call("testkit.mutants.SeedWorld", "run", seed, store));
                 if (!invariant.isEmpty()) {
                     requireLoaded(copy, sources.keySet());
                     return Optional.of(new Found(invariant, seed));

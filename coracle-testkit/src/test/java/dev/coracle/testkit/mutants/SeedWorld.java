@@ -9,9 +9,9 @@ public final class SeedWorld {
     private SeedWorld() {}
 
     /** Runs the world of a seed; the invariant that does not hold, or an empty text. */
-    public static String run(long seed) {
+    public static String run(long seed, boolean store) {
         try {
-            Simulation.ofRegisters().run(seed);
+            (store ? Simulation.ofStore() : Simulation.ofRegisters()).run(seed);
             return "";
         } catch (Violation found) {
             if (found.invariant() == Invariant.SIMULATION) {

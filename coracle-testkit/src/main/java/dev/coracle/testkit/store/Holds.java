@@ -1,0 +1,153 @@
+package dev.coracle.testkit.store;
+
+import com.google.protobuf.ByteString;
+import dev.coracle.store.Hold;
+import dev.coracle.store.KeyValue;
+import dev.coracle.store.internal.model.Keyspace;
+import dev.coracle.store.internal.model.State;
+import dev.coracle.testkit.Invariant;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** All holds whose keys exist, and a resource for each lock that refuses tokens lower than it has seen. */
+final class Holds {
+    /**
+     * A hold that a call has returned.
+     *
+     * @param floor the highest token that the resource had seen when the call began
+     */
+    record Held(User user, String lock, Hold hold, long floor) {
+        ByteString key() {
+            return hold.guard().span().key();
+        }
+
+        boolean isValid() {
+            return !user.process.hasEnded() && hold.isValid();
+        }
+
+        @Override
+        public String toString() {
+            return "the " + hold + " of " + user;
+        }
+    }
+
+    /** A lease's last command, and when it was first seen to be applied. */
+    private record Renewal(long index, long appliedNanos) {}
+
+    private final Referee referee;
+
+    /** Whether clocks keep their rates, and nobody deletes another's key. */
+    private final boolean exclusive;
+
+    private final Map<ByteString, Held> byKey = new LinkedHashMap<>();
+
+    /** The hold whose write each resource has accepted last. */
+    private final Map<String, Held> lastWriters = new HashMap<>();
+
+    /** The keys that were put in the present cluster. Holds from before a restore are promised nothing but tokens. */
+    private final Set<ByteString> ownKeys = new HashSet<>();
+
+    private final Map<Long, Renewal> renewals = new HashMap<>();
+
+    private long highestToken;
+    private boolean calendarWentBack;
+
+    Holds(Referee referee, boolean exclusive) {
+        this.referee = referee;
+        this.exclusive = exclusive;
+    }
+
+    /** The highest token that the resource of a lock has seen. */
+    long floor(String lock) {
+        Held last = lastWriters.get(lock);
+        return last == null ? 0 : last.hold.token();
+    }
+
+    void onAcquired(Held held) {
+        referee.note(held + " is acquired");
+        highestToken = Math.max(highestToken, held.hold.token());
+        boolean exists = held.user.journal.keys().get(held.key()) != null;
+        if (isExclusive(held) && held.isValid()) {
+            if (!exists) {
+                referee.violated(Invariant.ONE_VALID_HOLD, held + " is valid, and has no key");
+            }
+            byKey.values().stream()
+                    .filter(other -> other.lock.equals(held.lock) && isExclusive(other) && other.isValid())
+                    .forEach(other ->
+                            referee.violated(Invariant.ONE_VALID_HOLD, held + " and " + other + " are both valid"));
+        }
+        if (exists) {
+            byKey.put(held.key(), held);
+        }
+        write(held);
+    }
+
+    private boolean isExclusive(Held held) {
+        return exclusive && ownKeys.contains(held.key());
+    }
+
+    /** Writes to the resource, whether or not the hold is still valid. Only a hold that was overtaken may be refused. */
+    void write(Held held) {
+        Held last = lastWriters.get(held.lock);
+        if (last == null || last.equals(held) || held.hold.token() > last.hold.token()) {
+            lastWriters.put(held.lock, held);
+        } else if (!calendarWentBack
+                && (held.hold.token() <= held.floor
+                        || held.hold.token() == last.hold.token()
+                        || (isExclusive(held) && held.isValid()))) {
+            referee.violated(
+                    Invariant.TOKENS_RISE, held + " has no higher token than " + last + ", which came before it");
+        }
+    }
+
+    void onPut(ByteString key) {
+        ownKeys.add(key);
+    }
+
+    /** A key is gone, so the next waiter may have the lock at any moment. */
+    void onDeleted(ByteString key) {
+        Held held = byKey.remove(key);
+        if (held != null && isExclusive(held) && held.isValid()) {
+            referee.violated(Invariant.ONE_VALID_HOLD, held + " is still valid when its key is deleted");
+        }
+    }
+
+    /** A hold must be invalid as soon as a member could end its lease, whether or not one does. */
+    void checkLeases(State state, Duration ttl) {
+        for (Held held : byKey.values()) {
+            KeyValue entry = isExclusive(held) ? state.keys().get(held.key()) : null;
+            if (entry == null) {
+                continue;
+            }
+            Renewal seen = new Renewal(state.lease(entry.lease()).stamp(), referee.nowNanos());
+            Renewal last = renewals.merge(entry.lease(), seen, (old, next) -> next.index > old.index ? next : old);
+            if (seen.appliedNanos > last.appliedNanos + Users.Rules.shortestNanos(ttl) && held.isValid()) {
+                referee.violated(Invariant.ONE_VALID_HOLD, held + " is still valid when its lease may end");
+            }
+        }
+    }
+
+    /** A new cluster begins. Its tokens are higher only if its calendar, in microseconds, is ahead of the old ones. */
+    void onNewCluster(long calendarMillis) {
+        ownKeys.clear();
+        calendarWentBack |= calendarMillis * 1000 <= highestToken;
+    }
+
+    /** The keys that still exist of processes that have ended. */
+    List<String> keysOfDead(Keyspace keys) {
+        return byKey.values().stream()
+                .filter(held -> held.user.process.hasEnded() && keys.get(held.key()) != null)
+                .map(held -> held.key().toStringUtf8())
+                .toList();
+    }
+
+    boolean isHeld(ByteString key) {
+        Held held = byKey.get(key);
+        return held != null && held.isValid();
+    }
+}

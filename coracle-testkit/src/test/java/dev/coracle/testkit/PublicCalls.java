@@ -1,0 +1,21 @@
+package dev.coracle.testkit;
+
+import java.lang.reflect.Modifier;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Names the public instance methods of types as {@link Calls} does. */
+final class PublicCalls {
+    private PublicCalls() {}
+
+    /** A list: an overload with as many parameters as another one shows as a call that is not made. */
+    static List<String> of(Class<?>... types) {
+        return Stream.of(types)
+                .flatMap(type -> Stream.of(type.getMethods())
+                        .filter(method -> method.getDeclaringClass() != Object.class)
+                        .filter(method -> !Modifier.isStatic(method.getModifiers()) && !method.isBridge())
+                        .map(method ->
+                                type.getSimpleName() + "." + method.getName() + "/" + method.getParameterCount()))
+                .toList();
+    }
+}

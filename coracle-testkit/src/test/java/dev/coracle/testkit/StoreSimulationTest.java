@@ -1,0 +1,69 @@
+package dev.coracle.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.coracle.store.Counter;
+import dev.coracle.store.Election;
+import dev.coracle.store.FencedLock;
+import dev.coracle.store.Hold;
+import dev.coracle.store.Keys;
+import dev.coracle.store.Store;
+import dev.coracle.store.StoreMap;
+import dev.coracle.store.Watch;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/** A few worlds with a store; {@code ./coracle simulate --store} runs any others. */
+class StoreSimulationTest {
+    private static final int SEEDS = 8;
+
+    /** Why some public calls are no operations of the simulation. */
+    private static final Map<String, List<String>> REASONS = Map.of(
+            "returns what this process knows, and asks nobody", List.of("Store.activity/0", "Store.member/0"),
+            "always throws", List.of("FencedLock.newCondition/0"));
+
+    private static final List<SeedReport> REPORTS = new ArrayList<>();
+    private static final Set<String> CALLS = new TreeSet<>();
+
+    @BeforeAll
+    static void run() {
+        for (long seed = 1; seed <= SEEDS; seed++) {
+            System.out.println("StoreSimulationTest: seed " + seed);
+            REPORTS.add(Simulation.ofStore().run(seed, CALLS::addAll));
+        }
+    }
+
+    @Test
+    void mostCallsSucceedInSpiteOfTheFaults() {
+        assertThat(REPORTS).allSatisfy(report -> assertThat(report.faults()).isNotEmpty());
+        assertThat(REPORTS.stream().mapToInt(SeedReport::done).sum())
+                .isGreaterThan(REPORTS.stream().mapToInt(SeedReport::operations).sum() * 3 / 4);
+    }
+
+    @Test
+    void everyPublicCallIsMadeDuringTheFaultsOrHasAReason() {
+        List<String> calls = PublicCalls.of(
+                Store.class,
+                FencedLock.class,
+                Hold.class,
+                Election.class,
+                StoreMap.class,
+                Counter.class,
+                Keys.class,
+                Watch.class);
+        Set<String> covered = new TreeSet<>(CALLS);
+        covered.removeIf(call -> call.startsWith("Raft.") || call.startsWith("ClusterClient."));
+        REASONS.values().forEach(covered::addAll);
+        assertThat(covered).containsExactlyInAnyOrderElementsOf(calls);
+    }
+
+    @Test
+    void theSameSeedGivesTheSameRun() {
+        assertThat(Simulation.ofStore().run(1)).isEqualTo(REPORTS.get(0));
+    }
+}

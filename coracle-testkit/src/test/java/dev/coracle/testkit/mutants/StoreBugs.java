@@ -1,0 +1,59 @@
+package dev.coracle.testkit.mutants;
+
+import dev.coracle.contracts.mutants.Mutant;
+import dev.coracle.testkit.Invariant;
+import java.util.List;
+
+/** The bugs that are planted in the store. The rule of each is the invariant that must find it. */
+final class StoreBugs {
+    static final List<Mutant> ALL = List.of(
+            bug(
+                    "time is taken off a lease whatever its stamp is",
+                    Invariant.ONE_VALID_HOLD,
+                    "model/Transition.java",
+                    "lease.stamp() != aging.stamp() || ",
+                    ""),
+            bug(
+                    "a lease is valid from the answer to its renewal",
+                    Invariant.ONE_VALID_HOLD,
+                    "lock/LeaseKeeper.java",
+                    "lease.confirm(renewal.sentNanos);",
+                    "lease.confirm(scheduler.nanoTime());"),
+            bug(
+                    "revisions do not jump in a restored cluster",
+                    Invariant.TOKENS_RISE,
+                    "model/Transition.java",
+                    "Math.max(micros, state.revision() + 1)",
+                    "state.revision() + 1"),
+            bug(
+                    "a new leader ends no lease for five seconds",
+                    Invariant.LOCKS_BECOME_FREE,
+                    "member/LeaseTimer.java",
+                    "Math.min(note.ttlMillis, GRACE_MILLIS)",
+                    "GRACE_MILLIS"),
+            bug(
+                    "an attempt that gives up leaves its key",
+                    Invariant.LOCKS_BECOME_FREE,
+                    "lock/Acquisition.java",
+                    "(won, failure) -> withdrawUnlessWon()",
+                    "(won, failure) -> current.set(null)"),
+            bug(
+                    "a cursor skips the revision that wakes it",
+                    Invariant.WATCHES_COMPLETE,
+                    "member/Waiters.java",
+                    "end(wait, event.revision() - 1)",
+                    "end(wait, event.revision())"),
+            bug(
+                    "a write is repeated without a session",
+                    Invariant.LINEARIZABILITY,
+                    "client/Requests.java",
+                    "sessions.propose(command, timeLeft)",
+                    "cluster.propose(command, timeLeft.get().dividedBy(8).plusNanos(1))"
+                            + ".exceptionallyCompose(failure -> cluster.propose(command, timeLeft.get()))"));
+
+    private StoreBugs() {}
+
+    private static Mutant bug(String name, Invariant broken, String file, String oldText, String newText) {
+        return new Mutant(name, broken.name(), "store/internal/" + file, oldText, newText);
+    }
+}
