@@ -79,10 +79,18 @@ public final class Validation {
     /** Whether a branch of a valid transaction has an operation that writes. */
     public static boolean mayWrite(Op op) {
         if (op instanceof Op.Txn txn) {
-            return txn.success().stream().anyMatch(Validation::mayWrite)
-                    || txn.failure().stream().anyMatch(Validation::mayWrite);
+            return mayWrite(txn.success()) || mayWrite(txn.failure());
         }
         return !(op instanceof Op.Get);
+    }
+
+    private static boolean mayWrite(List<Op> branch) {
+        for (Op op : branch) {
+            if (mayWrite(op)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private static void checkOperations(Op.Txn txn, int room) {
