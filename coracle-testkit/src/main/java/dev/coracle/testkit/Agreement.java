@@ -20,7 +20,7 @@ import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -60,7 +60,7 @@ final class Agreement<C, R extends @Nullable Object> {
     private @Nullable Violation violation;
     private long restored;
     private boolean diagnosing;
-    private Consumer<StateMachine<C, R>> afterApply = machine -> {};
+    private BiConsumer<C, StateMachine<C, R>> afterApply = (command, machine) -> {};
 
     Agreement(Codec<C> commands, Codec<R> results) {
         this.commands = commands;
@@ -73,7 +73,7 @@ final class Agreement<C, R extends @Nullable Object> {
     }
 
     /** Sets who looks at the state machine of the member that is the first to apply a command. */
-    void setAfterApply(Consumer<StateMachine<C, R>> observer) {
+    void setAfterApply(BiConsumer<C, StateMachine<C, R>> observer) {
         afterApply = observer;
     }
 
@@ -235,7 +235,7 @@ final class Agreement<C, R extends @Nullable Object> {
             count++;
             onApplied(count, command, new Applied(commandPrint, resultPrint, text(result), source));
             if (first) {
-                afterApply.accept(machine);
+                afterApply.accept(command, machine);
             }
         }
 

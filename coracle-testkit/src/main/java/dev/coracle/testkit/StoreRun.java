@@ -3,6 +3,7 @@ package dev.coracle.testkit;
 import dev.coracle.ClusterClient;
 import dev.coracle.node.NodeView;
 import dev.coracle.store.internal.member.StoreMachine;
+import dev.coracle.store.internal.model.Request;
 import dev.coracle.testkit.history.Counter;
 import dev.coracle.testkit.store.MapModel;
 import dev.coracle.testkit.store.Referee;
@@ -76,7 +77,7 @@ final class StoreRun implements SeedRun {
         }
         users = new Users(
                 new ClusterReferee(), random.split(), new Users.Rules(ttl, SimulatedCluster.REQUEST_TIMEOUT, unruly));
-        cluster.agreement().setAfterApply(machine -> users.onApplied(((StoreMachine) machine).state()));
+        cluster.agreement().setAfterApply((command, machine) -> users.onApplied((Request) command, ((StoreMachine) machine).state()));
         processes = new StoreProcesses(world, 2 + random.nextInt(2), users::add);
         stage = new Stage(cluster, count, random);
         operator = stage.operator();

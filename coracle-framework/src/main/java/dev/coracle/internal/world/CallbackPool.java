@@ -65,7 +65,7 @@ final class CallbackPool implements Executor {
         if (!blocked || !maybeRunOnSpare(task)) {
             // The task of a CompletableFuture is a ForkJoinTask that never counts as done. Without a wrapper, a spare
             // thread that runs it would wait for that for ever.
-            pool.execute((Runnable) task::run);
+            pool.execute(ForkJoinTask.adapt(task));
             scheduleCheck();
         }
     }

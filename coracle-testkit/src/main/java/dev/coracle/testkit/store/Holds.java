@@ -4,6 +4,8 @@ import com.google.protobuf.ByteString;
 import dev.coracle.store.Hold;
 import dev.coracle.store.KeyValue;
 import dev.coracle.store.internal.model.Keyspace;
+import dev.coracle.store.internal.model.LeaseState;
+import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.State;
 import dev.coracle.testkit.Invariant;
 import java.time.Duration;
@@ -53,6 +55,10 @@ final class Holds {
     private final Set<ByteString> ownKeys = new HashSet<>();
 
     private final Map<Long, Renewal> renewals = new HashMap<>();
+
+
+    /** When each lease that was renewed may end at the earliest. */
+    private final Map<Long, Long> earliestEnds = new HashMap<>();
 
     private long highestToken;
     private boolean calendarWentBack;
@@ -132,9 +138,27 @@ final class Holds {
         }
     }
 
+    /** The cluster must not end a lease before its TTL has passed since a renewal, whether or not a hold rests on it. */
+    void checkExpiry(Request command, State state) {
+        Map<Long, LeaseState> leases = state.leases();
+        if (command instanceof Request.Renew renew && leases.containsKey(renew.id())) {
+            Duration ttl = Duration.ofMillis(state.lease(renew.id()).ttlMillis());
+            earliestEnds.put(renew.id(), referee.nowNanos() + Users.Rules.shortestNanos(ttl));
+        } else if (command instanceof Request.Age age && exclusive) {
+            for (Request.Aging aging : age.leases()) {
+                if (!leases.containsKey(aging.id()) && referee.nowNanos() < earliestEnds.getOrDefault(aging.id(), 0L)) {
+                    referee.violated(Invariant.ONE_VALID_HOLD, "the lease " + Long.toHexString(aging.id()) + " has ended early");
+                }
+            }
+        } else if (command instanceof Request.Revoke revoke) {
+            earliestEnds.remove(revoke.id());
+        }
+    }
+
     /** A new cluster begins. Its tokens are higher only if its calendar, in microseconds, is ahead of the old ones. */
     void onNewCluster(long calendarMillis) {
         ownKeys.clear();
+        earliestEnds.clear();
         calendarWentBack |= calendarMillis * 1000 <= highestToken;
     }
 

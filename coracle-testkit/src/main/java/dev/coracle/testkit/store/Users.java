@@ -6,6 +6,7 @@ import dev.coracle.store.KeyValue;
 import dev.coracle.store.Op;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreException;
+import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.State;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.history.Counter;
@@ -171,7 +172,7 @@ public final class Users {
     // ---- what the members do
 
     /** The first member has applied a command. */
-    public void onApplied(State state) {
+    public void onApplied(Request command, State state) {
         journal.extend(state, event -> {
             if (event.isDeletion()) {
                 holds.onDeleted(event.entry().key());
@@ -181,6 +182,7 @@ public final class Users {
             }
         });
         holds.checkLeases(state, rules.ttl);
+        holds.checkExpiry(command, state);
     }
 
     /** The cluster is lost, and a new one is starting on a host whose calendar shows this time. */
