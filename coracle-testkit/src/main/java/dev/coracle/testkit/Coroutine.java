@@ -39,7 +39,7 @@ final class Coroutine {
                 runToEnd(code);
             }
 
-            /** The real flag of a waiting thread would be set and cleared at moments that no seed decides. */
+            // The real flag of a waiting thread would be set and cleared at moments that no seed decides.
             @Override
             public void interrupt() {
                 if (equals(currentThread())) {

@@ -61,10 +61,21 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
     }
 
     /**
+     * The same as {@link #ofRegisters}.
+     *
+     * @deprecated it has nothing to do with {@code coracle-store}, which {@link #ofSharedStructures} simulates
+     */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester") // The annotation would be a dependency.
+    public static Simulation<?, ?, ?> ofStore() {
+        return ofRegisters();
+    }
+
+    /**
      * The same with the members of a {@link dev.coracle.store.Store}, and processes that use its locks, elections, maps and
      * counters. These processes suffer faults too, which are numbered among the operations.
      */
-    public static Simulation<?, ?, ?> ofStore() {
+    public static Simulation<?, ?, ?> ofSharedStructures() {
         return new Simulation<>(StoreRun::new, EnumSet.allOf(Fault.class), 0, Plan.ALL, null);
     }
 

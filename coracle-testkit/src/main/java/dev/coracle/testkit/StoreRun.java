@@ -77,7 +77,9 @@ final class StoreRun implements SeedRun {
         }
         users = new Users(
                 new ClusterReferee(), random.split(), new Users.Rules(ttl, SimulatedCluster.REQUEST_TIMEOUT, unruly));
-        cluster.agreement().setAfterApply((command, machine) -> users.onApplied((Request) command, ((StoreMachine) machine).state()));
+        cluster.agreement()
+                .setAfterApply(
+                        (command, machine) -> users.onApplied((Request) command, ((StoreMachine) machine).state()));
         processes = new StoreProcesses(world, 2 + random.nextInt(2), users::add);
         stage = new Stage(cluster, count, random);
         operator = stage.operator();

@@ -44,6 +44,7 @@ class SimulationTest {
                     "Raft.certificateExpiry/0",
                     "Raft.clusterName/0",
                     "Raft.clusterId/0",
+                    "Raft.term/0",
                     "Raft.applicationVersion/0",
                     "Raft.lowestApplicationVersion/0",
                     "Raft.requiredApplicationVersion/0",

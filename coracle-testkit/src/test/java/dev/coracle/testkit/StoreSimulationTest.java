@@ -34,7 +34,7 @@ class StoreSimulationTest {
     static void run() {
         for (long seed = 1; seed <= SEEDS; seed++) {
             System.out.println("StoreSimulationTest: seed " + seed);
-            REPORTS.add(Simulation.ofStore().run(seed, CALLS::addAll));
+            REPORTS.add(Simulation.ofSharedStructures().run(seed, CALLS::addAll));
         }
     }
 
@@ -64,6 +64,6 @@ class StoreSimulationTest {
 
     @Test
     void theSameSeedGivesTheSameRun() {
-        assertThat(Simulation.ofStore().run(1)).isEqualTo(REPORTS.get(0));
+        assertThat(Simulation.ofSharedStructures().run(1)).isEqualTo(REPORTS.get(0));
     }
 }

@@ -56,7 +56,6 @@ final class Holds {
 
     private final Map<Long, Renewal> renewals = new HashMap<>();
 
-
     /** When each lease that was renewed may end at the earliest. */
     private final Map<Long, Long> earliestEnds = new HashMap<>();
 
@@ -147,7 +146,8 @@ final class Holds {
         } else if (command instanceof Request.Age age && exclusive) {
             for (Request.Aging aging : age.leases()) {
                 if (!leases.containsKey(aging.id()) && referee.nowNanos() < earliestEnds.getOrDefault(aging.id(), 0L)) {
-                    referee.violated(Invariant.ONE_VALID_HOLD, "the lease " + Long.toHexString(aging.id()) + " has ended early");
+                    referee.violated(
+                            Invariant.ONE_VALID_HOLD, "the lease " + Long.toHexString(aging.id()) + " has ended early");
                 }
             }
         } else if (command instanceof Request.Revoke revoke) {

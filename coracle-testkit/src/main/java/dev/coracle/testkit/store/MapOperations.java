@@ -117,7 +117,7 @@ final class MapOperations {
     }
 
     private void add(User user, SplittableRandom random) throws InterruptedException {
-        long delta = 1 + random.nextInt(1_000_000);
+        long delta = 1L + random.nextInt(1_000_000);
         record(
                 user.era.counterHistory,
                 user,

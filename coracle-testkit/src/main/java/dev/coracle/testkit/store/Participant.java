@@ -6,8 +6,10 @@ import java.util.concurrent.CompletableFuture;
 
 /** A simulated process that has a store. All that it plans waits while it is paused, and ends with it. */
 public interface Participant {
+    /** The process's member, or its connection. */
     Store store();
 
+    /** Whether the process is dead. */
     boolean hasEnded();
 
     /** Whether the store is being closed, or its member has stopped. */

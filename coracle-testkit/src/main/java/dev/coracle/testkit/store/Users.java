@@ -56,6 +56,7 @@ public final class Users {
 
     private boolean active;
 
+    /** Users without a process yet. */
     public Users(Referee referee, SplittableRandom random, Rules rules) {
         this.referee = referee;
         this.random = random;

@@ -11,7 +11,7 @@ public final class SeedWorld {
     /** Runs the world of a seed; the invariant that does not hold, or an empty text. */
     public static String run(long seed, boolean store) {
         try {
-            (store ? Simulation.ofStore() : Simulation.ofRegisters()).run(seed);
+            (store ? Simulation.ofSharedStructures() : Simulation.ofRegisters()).run(seed);
             return "";
         } catch (Violation found) {
             if (found.invariant() == Invariant.SIMULATION) {
