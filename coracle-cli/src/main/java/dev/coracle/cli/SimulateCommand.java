@@ -99,7 +99,8 @@ final class SimulateCommand implements Callable<Integer> {
         require(count == null || count > 0, "--seeds: " + count + " must be greater than 0");
         require(minutes == null || minutes > 0, "--minutes: " + minutes + " must be greater than 0");
         require(nodes >= 0 && nodes <= 9, "--nodes: " + nodes + " must be from 1 to 9");
-        Simulation<?, ?, ?> simulation = (store ? Simulation.ofSharedStructures() : Simulation.ofRegisters()).hosts(nodes);
+        Simulation<?, ?, ?> simulation =
+                (store ? Simulation.ofSharedStructures() : Simulation.ofRegisters()).hosts(nodes);
         if (System.getenv("CORACLE_LOG") == null) {
             // Nodes that fail, and say why, are what simulations are made of.
             ((Logger) LoggerFactory.getLogger("dev.coracle")).setLevel(Level.OFF);
