@@ -115,7 +115,13 @@ public final class ClusterClient implements AutoCloseable {
     private ClusterClient(Builder builder, World world) {
         Caller caller = world.networks().caller(builder.credentials);
         World.Worker worker = world.threads().worker("coracle-operator");
-        route = new ClientRoute(builder.addresses, builder.clusterName, world.clock(), caller, worker);
+        route = new ClientRoute(
+                builder.addresses,
+                builder.clusterName,
+                world.clock(),
+                caller,
+                worker,
+                world.threads().dependents());
 
         ClientOrigin side = new ClientOrigin(route, new CallbackDispatcher(world.threads(), builder.callbackExecutor));
         requests = new PendingRequests(side, MAX_PENDING_BYTES, builder.requestTimeout);

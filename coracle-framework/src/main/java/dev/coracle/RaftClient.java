@@ -171,7 +171,8 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
                 builder.clusterName,
                 world.clock(),
                 world.networks().caller(builder.credentials),
-                world.threads().worker("coracle-client"));
+                world.threads().worker("coracle-client"),
+                world.threads().dependents());
         commands = new CommandSender<>(
                 new CommandSender.Options<>(
                         builder.commands,

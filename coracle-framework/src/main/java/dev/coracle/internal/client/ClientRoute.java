@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +39,7 @@ public final class ClientRoute extends Route {
     private final Clock clock;
     private final Caller caller;
     private final World.Worker worker;
+    private final Executor callbacks;
     private final AtomicBoolean searchRequested = new AtomicBoolean();
 
     /** The current target, and earlier ones that may have pending calls. */
@@ -63,12 +65,19 @@ public final class ClientRoute extends Route {
     private long lastSearchNanos;
 
     /** @param clusterName the name that the cluster must have, or empty for any */
-    public ClientRoute(List<String> seeds, String clusterName, Clock clock, Caller caller, World.Worker worker) {
+    public ClientRoute(
+            List<String> seeds,
+            String clusterName,
+            Clock clock,
+            Caller caller,
+            World.Worker worker,
+            Executor callbacks) {
         this.cluster = new ClusterBinding(seeds, clusterName, caller, worker);
         this.noLeaderReason = String.join(", ", seeds) + ": no member has reported a leader yet";
         this.clock = clock;
         this.caller = caller;
         this.worker = worker;
+        this.callbacks = callbacks;
         this.lastSearchNanos = clock.nanoTime() - SEARCH_INTERVAL_NANOS;
     }
 
@@ -218,7 +227,7 @@ public final class ClientRoute extends Route {
                 return;
             }
         }
-        ClientTarget next = new ClientTarget(reply, this, caller);
+        ClientTarget next = new ClientTarget(reply, this, caller, callbacks);
         targets.add(next);
         if (closed) {
             next.close();

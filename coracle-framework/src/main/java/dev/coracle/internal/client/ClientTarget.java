@@ -7,6 +7,7 @@ import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.client.ClusterBinding.MembersReply;
 import dev.coracle.internal.request.Attempt;
 import dev.coracle.internal.request.LeaderTask;
+import dev.coracle.internal.request.RemoteReply;
 import dev.coracle.internal.request.TaskCodec;
 import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.rpc.StaggeredCalls;
@@ -18,6 +19,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,6 +62,7 @@ final class ClientTarget {
     private final boolean relays;
     private final ClientRoute route;
     private final Caller caller;
+    private final Executor callbacks;
 
     /** By attempt number. The thread that removes a call reports its outcome to the attempt. */
     private final Map<Long, Call> pending = new ConcurrentHashMap<>();
@@ -77,11 +80,12 @@ final class ClientTarget {
     private int stalledTicks;
     private boolean pinging;
 
-    ClientTarget(MembersReply found, ClientRoute route, Caller caller) {
+    ClientTarget(MembersReply found, ClientRoute route, Caller caller, Executor callbacks) {
         this.found = found;
         this.relays = !found.isFromLeader();
         this.route = route;
         this.caller = caller;
+        this.callbacks = callbacks;
     }
 
     /** The reply that led to the choice of this member. */
@@ -125,7 +129,7 @@ final class ClientTarget {
         if (call.abandoned) {
             sent.cancel(false);
         }
-        var unused = sent.whenComplete((reply, error) -> {
+        RemoteReply.whenComplete(sent, callbacks, (reply, error) -> {
             if (!pending.remove(attempt.number(), call)) {
                 return;
             }

@@ -183,7 +183,12 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
         RaftifyForwarder forwarder = raftify == null ? null : newForwarder(raftify);
         leaderRules = raftify == null ? new NativeLeaderRules() : new RaftifyLeaderRules();
         route = new MemberRoute(
-                node, this::context, forwarder == null ? ForeignLeaders.NONE : forwarder, timer, timing);
+                node,
+                this::context,
+                forwarder == null ? ForeignLeaders.NONE : forwarder,
+                timer,
+                timing,
+                world.threads().dependents());
         requests = new PendingRequests(
                 new MemberOrigin(route, resources.callbacks, node, view, counters),
                 settings.maxPendingBytes,

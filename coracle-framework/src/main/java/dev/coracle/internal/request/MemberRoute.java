@@ -8,6 +8,7 @@ import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -18,18 +19,21 @@ public final class MemberRoute extends Route {
     private final ForeignLeaders foreign;
     private final RequestTimer timer;
     private final Timing timing;
+    private final Executor callbacks;
 
     public MemberRoute(
             NodeSlot node,
             Supplier<@Nullable TaskContext> context,
             ForeignLeaders foreign,
             RequestTimer timer,
-            Timing timing) {
+            Timing timing,
+            Executor callbacks) {
         this.node = node;
         this.context = context;
         this.foreign = foreign;
         this.timer = timer;
         this.timing = timing;
+        this.callbacks = callbacks;
     }
 
     @Override
@@ -109,17 +113,17 @@ public final class MemberRoute extends Route {
         }
         byte[] request = TaskCodec.request(task, false, Attempt.forwardedTimeout(leftNanos));
         try {
-            var unused = local.caller()
-                    .call(address, task.kind(), request, Duration.ofNanos(leftNanos))
-                    .whenComplete((reply, error) -> {
-                        if (error != null && foreign.recognize(error, address)) {
-                            attempt.begin();
-                        } else if (error != null) {
-                            attempt.failed(Calls.leaderFailure(error, leader));
-                        } else {
-                            attempt.onReply(reply, leader);
-                        }
-                    });
+            CompletableFuture<byte[]> sent =
+                    local.caller().call(address, task.kind(), request, Duration.ofNanos(leftNanos));
+            RemoteReply.whenComplete(sent, callbacks, (reply, error) -> {
+                if (error != null && foreign.recognize(error, address)) {
+                    attempt.begin();
+                } else if (error != null) {
+                    attempt.failed(Calls.leaderFailure(error, leader));
+                } else {
+                    attempt.onReply(reply, leader);
+                }
+            });
         } catch (IllegalArgumentException e) {
             attempt.failed(new Failure(Failure.Kind.NO_LEADER, leader, String.valueOf(e.getMessage())));
         }

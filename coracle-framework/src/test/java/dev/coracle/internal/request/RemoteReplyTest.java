@@ -1,0 +1,38 @@
+package dev.coracle.internal.request;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+class RemoteReplyTest {
+    private final List<Runnable> elsewhere = new ArrayList<>();
+    private final List<String> received = new ArrayList<>();
+
+    private void receive(CompletableFuture<byte[]> call) {
+        RemoteReply.whenComplete(
+                call, elsewhere::add, (reply, error) -> received.add(error == null ? "reply" : "error"));
+    }
+
+    @Test
+    void aReplyThatOvertakesItsSenderIsNotDecodedOnTheSendersThread() {
+        receive(CompletableFuture.completedFuture(new byte[0]));
+        assertThat(received).isEmpty();
+
+        elsewhere.forEach(Runnable::run);
+        assertThat(received).containsExactly("reply");
+    }
+
+    @Test
+    void errorsAndLaterRepliesChangeNoThread() {
+        CompletableFuture<byte[]> later = new CompletableFuture<>();
+        receive(CompletableFuture.failedFuture(new IOException()));
+        receive(later);
+        later.complete(new byte[0]);
+
+        assertThat(received).containsExactly("error", "reply");
+    }
+}
