@@ -53,8 +53,11 @@ final class QueuedHold implements Hold {
 
     @Override
     public synchronized CompletableFuture<Hold> lost() {
+        if (end.getNow(Optional.empty()).isPresent()) {
+            return CompletableFuture.completedFuture(this);
+        }
         // The application may have completed or cancelled the last one itself.
-        if (lost == null || lost.isCompletedExceptionally() || (lost.isDone() && !end.isDone())) {
+        if (lost == null || lost.isDone()) {
             CompletableFuture<Hold> fresh = new CompletableFuture<>();
             onLoss(() -> scheduler.callbacks().execute(() -> fresh.complete(this)));
             lost = fresh;
