@@ -41,6 +41,9 @@ final class Holds {
     /** A lease's last command, and when it was first seen to be applied. */
     private record Renewal(long index, long appliedNanos) {}
 
+    /** The earliest end of a lease, by the renewal at an index. */
+    private record End(long index, long nanos) {}
+
     private final Referee referee;
 
     /** Whether clocks keep their rates, and nobody deletes another's key. */
@@ -57,7 +60,7 @@ final class Holds {
     private final Map<Long, Renewal> renewals = new HashMap<>();
 
     /** When each lease that was renewed may end at the earliest. */
-    private final Map<Long, Long> earliestEnds = new HashMap<>();
+    private final Map<Long, End> earliestEnds = new HashMap<>();
 
     private long highestToken;
     private boolean calendarWentBack;
@@ -141,24 +144,27 @@ final class Holds {
     void checkExpiry(Request command, State state) {
         Map<Long, LeaseState> leases = state.leases();
         if (command instanceof Request.Renew renew && leases.containsKey(renew.id())) {
-            Duration ttl = Duration.ofMillis(state.lease(renew.id()).ttlMillis());
-            earliestEnds.put(renew.id(), referee.nowNanos() + Users.Rules.shortestNanos(ttl));
+            LeaseState lease = state.lease(renew.id());
+            long endNanos = referee.nowNanos() + Users.Rules.shortestNanos(Duration.ofMillis(lease.ttlMillis()));
+            // A recovered cluster applies the old renewals again.
+            earliestEnds.merge(
+                    renew.id(), new End(lease.stamp(), endNanos), (old, next) -> next.index > old.index ? next : old);
         } else if (command instanceof Request.Age age && exclusive) {
             for (Request.Aging aging : age.leases()) {
-                if (!leases.containsKey(aging.id()) && referee.nowNanos() < earliestEnds.getOrDefault(aging.id(), 0L)) {
+                End end = earliestEnds.get(aging.id());
+                if (end != null && !leases.containsKey(aging.id()) && referee.nowNanos() < end.nanos) {
                     referee.violated(
                             Invariant.ONE_VALID_HOLD, "the lease " + Long.toHexString(aging.id()) + " has ended early");
                 }
             }
         } else if (command instanceof Request.Revoke revoke) {
-            earliestEnds.remove(revoke.id());
+            earliestEnds.computeIfPresent(revoke.id(), (id, end) -> new End(end.index, 0));
         }
     }
 
     /** A new cluster begins. Its tokens are higher only if its calendar, in microseconds, is ahead of the old ones. */
     void onNewCluster(long calendarMillis) {
         ownKeys.clear();
-        earliestEnds.clear();
         calendarWentBack |= calendarMillis * 1000 <= highestToken;
     }
 
