@@ -267,11 +267,6 @@ final class Host {
         clock.setDrift(partsPerMillion);
     }
 
-    /** Lets the clock drift evenly. Otherwise it is corrected once a millisecond, which sets a slow one back a little. */
-    void driftEvenly() {
-        clock.even = true;
-    }
-
     /** Lets the clock jump ahead, as after a suspension. */
     void jumpClock(long nanos) {
         clock.jump(nanos);
@@ -282,7 +277,6 @@ final class Host {
         private long baseNanos;
         private long sinceNanos;
         private int driftPartsPerMillion;
-        private boolean even;
 
         HostClock(Events events, long baseNanos) {
             this.events = events;
@@ -292,7 +286,8 @@ final class Host {
         @Override
         public long nanoTime() {
             long passed = events.nowNanos() - sinceNanos;
-            long withinMillisecond = even ? passed % 1_000_000 * driftPartsPerMillion / 1_000_000 : 0;
+            // The drift is spread evenly: in steps, it would set a slow clock back.
+            long withinMillisecond = passed % 1_000_000 * driftPartsPerMillion / 1_000_000;
             return baseNanos + passed + passed / 1_000_000 * driftPartsPerMillion + withinMillisecond;
         }
 

@@ -70,7 +70,6 @@ public final class SimulatedStore implements AutoCloseable {
         cluster = new SimulatedCluster<>(
                 seed, Wire.REQUESTS, Wire.REPLIES, host -> new StoreMachine(host.clock()), settings);
         cluster.setBuilders((host, machine) -> {
-            host.driftEvenly();
             var builder = Raft.builder(machine, Wire.REQUESTS, Wire.REPLIES);
             ((StoreMachine) machine).configure(builder);
             return builder;
@@ -118,7 +117,6 @@ public final class SimulatedStore implements AutoCloseable {
     }
 
     Store connect(SimProcess process) {
-        process.host().driftEvenly();
         return stores.world(process.world()).connect(client -> client.addresses(cluster.addresses()));
     }
 

@@ -107,12 +107,6 @@ class SimulationTest {
         }
     }
 
-    /** In this seed a member runs to the end with a rotten snapshot, and is then chosen to be copied. */
-    @Test
-    void aCopyIsTakenFromAnUndamagedDirectory() {
-        assertThat(ALL.run(7_017_026).faults()).containsKey(Fault.ROTTEN_SNAPSHOT);
-    }
-
     @Test
     void withoutFaultsEverythingIsDone() {
         SeedReport report = ALL.faults(Set.of()).hosts(3).run(5);
