@@ -82,6 +82,8 @@ class RaftListenerTest {
                         .listener(listener)
                         .start()) {
             try {
+                // A member does not campaign before it has applied its own promotion, which the gate must not hold up.
+                second.read(Stock::pieces).join();
                 first.propose("+3").join();
                 first.transferLeadership(second.id()).join();
             } finally {
