@@ -187,6 +187,8 @@ class RaftifyMemberTest {
         assertThat(three.propose("c").join()).isEqualTo(3);
         Cluster.handOver(three, 1);
         assertThat(three.propose("d").join()).isEqualTo(4);
+        // The fake has no pre-vote and a shorter timeout. With a shorter log, it would restart our timer for ever.
+        same(three, two, "a", "b", "c", "d");
         one.close();
         // What is handed to a leader that is dying may be lost, and nobody knows.
         Cluster.until("another one leads", () -> three.leader().map(Member::id).orElse(1L) != 1);
