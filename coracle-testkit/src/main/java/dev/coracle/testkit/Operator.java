@@ -118,9 +118,10 @@ final class Operator {
         return true;
     }
 
-    /** Tells whether a host still has all that its member stored. */
+    /** Tells whether a host still has all that its member stored. A loss does not concern the member that has joined since. */
     boolean hasSoundDisk(int host) {
-        return places.get(host).lostId == 0 && places.get(host).rottenId == 0;
+        Place place = places.get(host);
+        return (place.lostId == 0 || place.lostId != cluster.id(host)) && place.rottenId == 0;
     }
 
     // ---- what may be taken
