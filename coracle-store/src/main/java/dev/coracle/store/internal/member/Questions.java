@@ -53,7 +53,7 @@ public final class Questions {
         this.clock = clock;
     }
 
-    /** The reply, which is a refusal if the question is invalid. Cancelling the future ends a wait. */
+    /** The reply, which is a refusal if the question is invalid. */
     CompletableFuture<Reply> answer(State state, Request request, Duration timeLeft) {
         if (request instanceof Request.Page page && page.get().span().isSingle()) {
             try {
@@ -159,7 +159,7 @@ public final class Questions {
         }
         Answer answer = new Answer(timeLeft);
         owed.add(answer);
-        var unused = answer.future.whenComplete((reply, failure) -> answer.forget());
+        var unused = answer.future.whenComplete((reply, failure) -> owed.remove(answer));
         if (closed) {
             answer.future.completeExceptionally(Failures.stopped());
         }
@@ -192,8 +192,6 @@ public final class Questions {
         /** When a wait ends. The rest of the time is for the reply's way back. */
         private final long waitEndNanos;
 
-        private volatile Waiters.@Nullable Wait wait;
-
         Answer(Duration timeLeft) {
             deadlineNanos = clock.nanoTime() + timeLeft.toNanos();
             waitEndNanos = deadlineNanos - timeLeft.toNanos() / 2;
@@ -223,16 +221,7 @@ public final class Questions {
             }
             Waiters.Wait added =
                     new Waiters.Wait(spans, waitEndNanos, (state, quiet) -> execute(() -> again.onEnd(state, quiet)));
-            wait = added;
             return waiters.maybeAdd(added, seen);
-        }
-
-        void forget() {
-            owed.remove(this);
-            Waiters.Wait last = wait;
-            if (last != null && future.isCancelled()) {
-                waiters.remove(last);
-            }
         }
     }
 }

@@ -45,11 +45,6 @@ public final class Reader {
     }
 
     /** For a reply that stays in this process. */
-    public static Reader local() {
-        return local(Long.MAX_VALUE);
-    }
-
-    /** The same with a limit on its bytes. */
     public static Reader local(long maxResultBytes) {
         return new Reader(maxResultBytes, Long.MAX_VALUE);
     }

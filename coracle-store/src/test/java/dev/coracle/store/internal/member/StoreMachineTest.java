@@ -116,7 +116,7 @@ class StoreMachineTest {
             write(Op.put(key, ByteString.EMPTY));
 
             assertThat(answer.isDone()).as("round %d", round).isEqualTo(span.contains(key));
-            answer.cancel(false);
+            pass(TIME_LEFT);
         }
     }
 
