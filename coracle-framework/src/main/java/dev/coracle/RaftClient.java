@@ -194,8 +194,8 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
      * Begins to configure a client for a cluster whose members have the same codecs.
      *
      * <p>Members announce if their result codec is {@link Codec#nullable}, as it is by default with Spring Boot. The client
-     * then unwraps results for the other codecs of {@link Codec}. A {@code JacksonCodec} or your own, including one of {@link
-     * Codec#of}, gets the bytes as they were sent. Members of older versions announce nothing: use {@code Codec.nullable} with them.
+     * then unwraps results for the other codecs of {@link Codec}, and for each {@link Codec.Plain} such as {@code JacksonCodec}.
+     * Any other codec, including one of {@link Codec#of}, gets the bytes as they were sent. Members of older versions announce nothing: use {@code Codec.nullable} with them.
      */
     public static <C, R extends @Nullable Object> Builder<C, R> builder(Codec<C> commands, Codec<R> results) {
         return new Builder<>(commands, results);
