@@ -61,6 +61,12 @@ final class IncomingSnapshot {
     /** The current connection, or null between connections. */
     private volatile @Nullable SnapshotReceiver source;
 
+    /**
+     * Whether the current connection has sent its last chunk. The acknowledgement waits for that, because the sender
+     * takes the first reply of a connection for the receiver's position, and fails if the call closes while it sends.
+     */
+    private boolean lastChunkReceived;
+
     /** @param onEnd called once, when the transfer is dropped; it must not call back into this object */
     IncomingSnapshot(
             GrpcSettings config,
@@ -116,6 +122,7 @@ final class IncomingSnapshot {
         cancelResumeTimer();
         SnapshotReceiver previous = source;
         source = newSource;
+        lastChunkReceived = false;
         if (previous != null) {
             previous.fail(Status.ABORTED.withDescription("the sender resumed on another connection"));
         }
@@ -198,6 +205,7 @@ final class IncomingSnapshot {
             stage = Stage.STORED;
             LOG.info("snapshot {} from {}: stored", index(), Logs.node(sender));
         }
+        lastChunkReceived = true;
         return true;
     }
 
@@ -227,9 +235,9 @@ final class IncomingSnapshot {
             }
             stage = Stage.DELIVERED;
             SnapshotReceiver receiver = source;
-            if (receiver != null) {
+            if (receiver != null && lastChunkReceived) {
                 receiver.reply(reply());
-            } else if (resumeTimer != null && resumeTimer.isDone()) {
+            } else if (receiver == null && resumeTimer != null && resumeTimer.isDone()) {
                 drop();
             }
         }

@@ -358,6 +358,24 @@ class SnapshotTransferTest {
     }
 
     @Test
+    void aResumedConnectionIsNotAcknowledgedBeforeItsLastChunk() throws Exception {
+        GrpcTransport b = open(config(2, receiving), receiver);
+        byte[] data = {1, 2, 3, 4};
+        receiver.fill();
+        RawPeer first = announce(b, 4).send(chunk(0, data)).send(end(data));
+        receiver.awaitRefusals();
+        first.breakOff();
+        RawPeer second = announce(b, 4);
+        assertHolds(second, data);
+
+        receiver.makeRoom();
+        assertThat(receiver.next()).isEqualTo(install(1, 2));
+
+        Status status = second.send(end(new byte[] {4, 3, 2, 1})).end();
+        assertThat(status.getCode()).isEqualTo(Status.Code.DATA_LOSS);
+    }
+
+    @Test
     void aReceiverThatStaysAwayIsGivenUpAndReportedOnce() throws Exception {
         sending.put(METADATA, new byte[10]);
         GrpcTransport b = open(config(2, receiving), receiver);
