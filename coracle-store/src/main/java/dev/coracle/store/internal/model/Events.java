@@ -9,7 +9,7 @@ import java.util.List;
 
 /** Reads the history for a watch, a page at a time. */
 public final class Events {
-    /** How many events one page looks at. */
+    /** How many events, and how many revisions, one page looks at. */
     private static final int MAX_VISITS = 50_000;
 
     private Events() {}
@@ -30,8 +30,9 @@ public final class Events {
         int visits = 0;
         long revision = from.revision();
         long skip = Math.max(0, from.skip());
-        for (; revision <= history.newest(); revision++, skip = 0) {
-            List<Event> events = history.eventsAt(revision);
+        EventScan scan = new EventScan(history, span);
+        for (; revision <= history.newest() && revision - from.revision() < MAX_VISITS; revision++, skip = 0) {
+            List<Event> events = scan.eventsAt(revision);
             for (; skip < events.size(); skip++) {
                 if (bytes > Reader.PAGE_BYTES || ++visits > MAX_VISITS) {
                     return new Reply.Changes(page, new Request.Cursor(state.clusterId(), revision, skip));

@@ -4,6 +4,7 @@ import dev.coracle.store.Event;
 import dev.coracle.store.KeyValue;
 import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The revisions from the compacted one to the newest, each with its keys and events. Immutable for its readers: all versions
@@ -13,8 +14,22 @@ public final class History {
     /** What an event is charged beside its bytes: mostly the path through the tree that its revision keeps. */
     private static final int EVENT_OVERHEAD_BYTES = 600;
 
-    /** {@code total} is the sum of the bytes of all events so far; only differences of it matter. */
-    private record Revision(Keyspace keys, List<Event> events, long total) {}
+    private static final class Revision {
+        final Keyspace keys;
+        final List<Event> events;
+
+        /** The sum of the bytes of all events so far; only differences of it matter. */
+        final long total;
+
+        /** The index of the block that begins here, once a reader has needed it. Readers that race build equal ones. */
+        volatile @Nullable EventIndex index;
+
+        Revision(Keyspace keys, List<Event> events, long total) {
+            this.keys = keys;
+            this.events = events;
+            this.total = total;
+        }
+    }
 
     private final Revision[] revisions;
 
@@ -64,6 +79,19 @@ public final class History {
     /** The events of such a revision. Use {@link #visible} before handing one out. */
     public List<Event> eventsAt(long revision) {
         return at(revision).events;
+    }
+
+    /** The index of the block that begins at revision {@code first}, or null unless the history has the whole block. */
+    @Nullable
+    EventIndex index(long first) {
+        if (first < oldest || newest - first < EventIndex.REVISIONS - 1) {
+            return null;
+        }
+        Revision owner = at(first);
+        if (owner.index == null) {
+            owner.index = new EventIndex(this, first);
+        }
+        return owner.index;
     }
 
     /** An event of the oldest revision has no previous entry, because a snapshot does not keep that. */
