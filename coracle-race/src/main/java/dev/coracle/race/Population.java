@@ -54,10 +54,16 @@ final class Population {
     /** Throws unless the connection that has settled still has all its holds and watches. */
     void requireIntact(Store resident) throws TrialException {
         int holds = resident.activity().holders();
-        long ended = watches.stream().filter(watch -> watch.ended().isDone()).count();
-        if (holds != keys / KEYS_PER_LOCK || ended > 0) {
-            throw new TrialException(
-                    holds + " of " + keys / KEYS_PER_LOCK + " holds are left, and " + ended + " watches have ended");
+        if (holds != keys / KEYS_PER_LOCK) {
+            throw new TrialException(holds + " of " + keys / KEYS_PER_LOCK + " holds are left");
+        }
+        for (Watch watch : watches) {
+            String end = watch.ended()
+                    .handle((closed, failure) -> String.valueOf(failure))
+                    .getNow("");
+            if (!end.isEmpty()) {
+                throw new TrialException("a watch has ended: " + end);
+            }
         }
     }
 

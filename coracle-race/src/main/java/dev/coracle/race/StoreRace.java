@@ -13,6 +13,7 @@ import java.util.function.Supplier;
 
 /** The measurements of the store. Each starts servers of its own, and gives a table. */
 final class StoreRace {
+    private static final int FEW_KEYS = Population.MOST_KEYS / 10;
     private static final Load MANY = Load.inFlight(64);
     private static final Load ONE = Load.inFlight(1);
     private static final List<String> OPERATIONS = List.of("put", "get", "acquire and release");
@@ -31,7 +32,7 @@ final class StoreRace {
 
     MarkdownTable puts() throws IOException, InterruptedException, TrialException {
         try (Servers servers = new Servers(trials, Service.CORACLE)) {
-            Population population = new Population(servers.store(), Population.MOST_KEYS);
+            Population population = new Population(servers.store(), FEW_KEYS);
             new Meter(population::put).measure(MANY, warmUp.toMillis());
             double[] rates = new double[turns];
             double[] p99s = new double[turns];
@@ -41,7 +42,7 @@ final class StoreRace {
                 p99s[i] = sample.p99Millis();
             }
             MarkdownTable table = new MarkdownTable(
-                    List.of(format("puts of %d bytes to %,d keys", Population.VALUE_BYTES, Population.MOST_KEYS)),
+                    List.of(format("puts of %d bytes to %,d keys", Population.VALUE_BYTES, FEW_KEYS)),
                     List.of("a second", "p99 in ms"));
             table.add(List.of(MANY.text()), List.of(text("%,.0f", Spread.of(rates)), text("%.1f", Spread.of(p99s))));
             return table;
@@ -81,7 +82,7 @@ final class StoreRace {
                 OPERATIONS.stream().map(name -> name + ", p50 in ms").toList());
         heads.add("heap in MiB");
         MarkdownTable table = new MarkdownTable(List.of("one request at a time"), heads);
-        List<Spread> small = addTimes(Population.MOST_KEYS / 10, table);
+        List<Spread> small = addTimes(FEW_KEYS, table);
         List<Spread> large = addTimes(Population.MOST_KEYS, table);
         List<String> ratios = new ArrayList<>();
         for (int i = 0; i < small.size(); i++) {

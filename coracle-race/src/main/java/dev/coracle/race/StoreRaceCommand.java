@@ -55,7 +55,7 @@ final class StoreRaceCommand implements Callable<Integer> {
     @Option(
             names = "--warm-seconds",
             paramLabel = "SECONDS",
-            defaultValue = "15",
+            defaultValue = "60",
             description = "How long each cluster gets requests before it is measured; default ${DEFAULT-VALUE}.")
     private int warmSeconds;
 
