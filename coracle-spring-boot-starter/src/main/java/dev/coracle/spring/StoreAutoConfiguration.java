@@ -3,8 +3,11 @@ package dev.coracle.spring;
 import dev.coracle.StartException;
 import dev.coracle.node.StorageException;
 import dev.coracle.store.Store;
+import java.util.List;
+import java.util.concurrent.Executor;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -16,10 +19,12 @@ import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
+import org.springframework.scheduling.TaskScheduler;
 
 /**
  * Provides a {@code Store} from the properties below {@code coracle.store}: a member, or with {@code client.addresses} a
- * connection to members. It opens before the beans that use it, and closes after them.
+ * connection to members. It opens before the beans that use it, and closes after them and after all executors and
+ * schedulers.
  *
  * <p>A store's member is no bean, and takes none of the beans that configure the application's own member.
  */
@@ -27,6 +32,7 @@ import org.springframework.core.env.Environment;
 @Conditional(StoreRequested.class)
 public class StoreAutoConfiguration {
     private static final String SUBJECT = "the store";
+    private static final String BEAN = "coracleStore";
 
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(Store.class)
@@ -34,15 +40,17 @@ public class StoreAutoConfiguration {
     @EnableConfigurationProperties({StoreProperties.class, StoreProperties.Shared.class})
     static class FromProperties {
         // Members must run although nobody has used them yet.
-        @Bean
+        @Bean(BEAN)
         @Lazy(false)
         Store coracleStore(
                 StoreProperties own,
                 StoreProperties.Shared shared,
                 ObjectProvider<RaftProperties> application,
                 Environment environment,
+                ConfigurableListableBeanFactory beans,
                 ObjectProvider<SslBundles> bundles,
                 ObjectProvider<StoreObserver> observer) {
+            closeAfterExecutors(beans);
             RaftProperties properties = shared.store();
             try {
                 PropertyCheck.run(Group.STORE, properties, environment, false);
@@ -65,6 +73,15 @@ public class StoreAutoConfiguration {
                 throw new MemberNotStartedException(SUBJECT, Group.STORE.renamed(e));
             } catch (StartException | StorageException e) {
                 throw new MemberNotStartedException(SUBJECT, e);
+            }
+        }
+
+        /** An executor may wait for its tasks when it is destroyed. They still need their locks, and must release them. */
+        private static void closeAfterExecutors(ConfigurableListableBeanFactory beans) {
+            for (Class<?> type : List.of(Executor.class, TaskScheduler.class)) {
+                for (String name : beans.getBeanNamesForType(type, false, false)) {
+                    beans.registerDependentBean(BEAN, name);
+                }
             }
         }
     }

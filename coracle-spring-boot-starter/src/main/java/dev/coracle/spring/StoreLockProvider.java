@@ -12,9 +12,10 @@ import net.javacrumbs.shedlock.support.LockException;
 /**
  * ShedLock's {@code LockProvider} on a {@link Store}. A lock is the key {@code shedlock:name}, whose value begins with the
  * holder's host. It lasts for {@code lockAtMostFor} even if its process dies, and does not depend on the hosts' calendars.
+ * A restart of members can prolong it by up to five minutes, plus the time that the restart takes.
  *
- * <p>If the store does not answer, locking throws a {@link LockException} and the task does not run. The lock may then stay
- * taken for {@code lockAtMostFor}.
+ * <p>If the store does not answer, locking throws a {@link LockException} and the task does not run. Unlocking throws
+ * one too. In both cases the lock may stay taken for {@code lockAtMostFor}.
  */
 public final class StoreLockProvider implements ExtensibleLockProvider {
     private final Keys keys;

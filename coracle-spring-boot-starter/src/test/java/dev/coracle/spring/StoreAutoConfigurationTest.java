@@ -21,6 +21,8 @@ import org.springframework.boot.ssl.SslBundles;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.integration.support.locks.LockRegistry;
+import org.springframework.scheduling.TaskScheduler;
+import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 
 class StoreAutoConfigurationTest {
     static final String[] MEMBER = {
@@ -90,6 +92,21 @@ class StoreAutoConfigurationTest {
                     assertThat(context.getBean(Store.class).counter("farewells").add(0))
                             .isEqualTo(1);
                 });
+    }
+
+    @Test
+    void theStoreClosesAfterASchedulerThatWasCreatedBeforeIt() {
+        CompletableFuture<Store> store = new CompletableFuture<>();
+        CompletableFuture<Long> lastTask = new CompletableFuture<>();
+        member.withBean(TaskScheduler.class, () -> new ThreadPoolTaskScheduler() {
+                    @Override
+                    public void destroy() {
+                        super.destroy();
+                        lastTask.complete(store.getNow(null).counter("tasks").add(1));
+                    }
+                })
+                .run(context -> store.complete(context.getBean(Store.class)));
+        assertThat(lastTask).isCompletedWithValue(1L);
     }
 
     @Test
