@@ -16,10 +16,13 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Clients in this process that use a map and a counter all the time, each through a connection of its own. */
 final class StoreClients implements AutoCloseable {
+    private static final String MAP = "map";
+    private static final String COUNTER = "sum";
     private static final int CLIENTS = 3;
     private static final int KEYS = 3;
     private static final int REST_MILLIS = 20;
@@ -33,10 +36,14 @@ final class StoreClients implements AutoCloseable {
 
     /** The store's revision. Asks again while the cluster fails, for up to a minute. */
     static long revision(Store store) {
+        return patiently(store::status).revision();
+    }
+
+    private static <T> T patiently(Supplier<T> read) {
         long beginNanos = System.nanoTime();
         while (true) {
             try {
-                return store.status().revision();
+                return read.get();
             } catch (RaftException e) {
                 if (System.nanoTime() - beginNanos > PATIENCE.toNanos()) {
                     throw e;
@@ -52,7 +59,7 @@ final class StoreClients implements AutoCloseable {
             SplittableRandom random = new SplittableRandom(seed + i);
             stores.add(store);
             threads.add(Repeated.start(client, () -> {
-                useMap(client, store.map("map", Codec.int64()), random);
+                useMap(client, store.map(MAP, Codec.int64()), random);
                 useCounter(client, store, random);
                 Thread.sleep(REST_MILLIS);
             }));
@@ -76,20 +83,37 @@ final class StoreClients implements AutoCloseable {
 
     private void useCounter(String client, Store store, SplittableRandom random) {
         if (random.nextBoolean()) {
-            counterCalls.make(client, Counter.read(), () -> store.counter("sum").get());
+            counterCalls.make(
+                    client, Counter.read(), () -> store.counter(COUNTER).get());
         } else {
             // With a small number, an addition that was applied twice could pass for one whose outcome is unknown.
             long delta = random.nextLong(1, Integer.MAX_VALUE);
             counterCalls.make(
-                    client, Counter.add(delta), () -> store.counter("sum").add(delta));
+                    client, Counter.add(delta), () -> store.counter(COUNTER).add(delta));
         }
     }
 
-    /** Lets the calls under way end, and returns the store's revision after them. */
+    /** Lets the calls under way end, reads everything once more, and returns the store's revision after them. */
     long stop() {
         threads.forEach(Repeated::stop);
         threads.forEach(thread -> thread.ended().join());
+        readBack(stores.get(0));
         return revision(stores.get(0));
+    }
+
+    /** Otherwise nobody might read what the last fault has left. */
+    @SuppressWarnings("NullAway") // It does not follow null through type arguments.
+    private void readBack(Store store) {
+        String client = "last reader";
+        StoreMap<Long> map = store.map(MAP, Codec.int64());
+        for (int key = 0; key < KEYS; key++) {
+            String text = String.valueOf(key);
+            mapCalls.make(
+                    client,
+                    KeyValueMap.get(key),
+                    () -> patiently(() -> map.get(text)).orElse(null));
+        }
+        counterCalls.make(client, Counter.read(), () -> patiently(store.counter(COUNTER)::get));
     }
 
     List<Check> judge(Path folder, Consumer<String> out) throws IOException {

@@ -8,6 +8,7 @@ import java.util.EnumSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 
@@ -54,19 +55,21 @@ final class StoreNemesis {
         random = new SplittableRandom(seed);
     }
 
-    /** Goes on until the time is up and each harm was done. Returns false if a holder never got its turn. */
+    /** Goes on until the time is up and each harm and each fault was done. Returns false if a holder never got its turn. */
     boolean run(Duration time) throws IOException, ShellException, InterruptedException {
+        Set<Fault> faults = EnumSet.of(Fault.KILL, Fault.KILL_ALL, Fault.PAUSE);
         // The rounds keep their own pace: only the order of the steps is used.
-        Iterator<Step> steps = Plan.of(
-                        seed,
-                        processes.members.size(),
-                        EnumSet.of(Fault.KILL, Fault.KILL_ALL, Fault.PAUSE),
-                        time.plus(PATIENCE))
+        Iterator<Step> steps = Plan.of(seed, processes.members.size(), faults, time.plus(PATIENCE))
                 .iterator();
         Harm[] harms = Harm.values();
+        int leastRounds = Math.max(harms.length, 2 * faults.size());
+        int holders = processes.holders.size();
+        int victim = 0;
         long beginNanos = System.nanoTime();
-        for (int round = 0; round < harms.length || System.nanoTime() - beginNanos < time.toNanos(); round++) {
-            Child holder = processes.holders.get(random.nextInt(processes.holders.size()));
+        for (int round = 0; round < leastRounds || System.nanoTime() - beginNanos < time.toNanos(); round++) {
+            // Never the last round's holder, which may not have left its stall yet and would miss the next order.
+            victim = (victim + random.nextInt(1, holders)) % holders;
+            Child holder = processes.holders.get(victim);
             String name = random.nextBoolean() ? HolderProgram.LOCK : HolderProgram.ELECTION;
             holder.tell(name);
             if (!processes.await(PATIENCE, () -> evidence.isStalled(holder.name()))) {
@@ -147,7 +150,6 @@ final class StoreNemesis {
         // Long enough for the cluster to end a lease that the holder wrongly takes for valid.
         processes.await(HolderProgram.LEASE, () -> evidence.resources.isOvertaken(caught.name, caught.token));
         caught.holder.tell(HolderProgram.GO);
-        // Otherwise the next order to stall could arrive before the holder has seen this one.
         awaitSuccessor(caught);
     }
 

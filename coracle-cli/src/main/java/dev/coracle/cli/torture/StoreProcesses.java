@@ -7,6 +7,7 @@ import dev.coracle.node.StorageException;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.net.BindException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.charset.Charset;
@@ -18,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -26,6 +28,7 @@ final class StoreProcesses {
     static final String PART = "--part";
 
     private static final int HOLDERS = 3;
+    private static final int LAST_PORT = 32_767;
     private static final Duration START_TIMEOUT = Duration.ofMinutes(2);
 
     /** Also read by the shutdown hook. */
@@ -81,16 +84,20 @@ final class StoreProcesses {
         return addresses;
     }
 
-    /** Each port is held until the others are found, so that they differ. */
+    /** The ports lie below those that the system assigns, so that no other socket is given one while its member is down. */
     private static List<String> freeAddresses(int count) throws IOException {
-        if (count == 0) {
-            return new ArrayList<>();
+        InetAddress loopback = InetAddress.getByAddress(new byte[] {127, 0, 0, 1});
+        List<String> addresses = new ArrayList<>();
+        for (int port = ThreadLocalRandom.current().nextInt(20_000, 32_000); addresses.size() < count; port++) {
+            try (ServerSocket socket = new ServerSocket(port, 1, loopback)) {
+                addresses.add("127.0.0.1:" + socket.getLocalPort());
+            } catch (BindException e) {
+                if (port >= LAST_PORT) {
+                    throw e;
+                }
+            }
         }
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getByAddress(new byte[] {127, 0, 0, 1}))) {
-            List<String> addresses = freeAddresses(count - 1);
-            addresses.add("127.0.0.1:" + socket.getLocalPort());
-            return addresses;
-        }
+        return addresses;
     }
 
     private Child start(String name, Consumer<String> onReport, String... part) throws IOException {
