@@ -14,11 +14,16 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
+@Timeout(120)
 class StoreMetricsTest {
+    private static final Duration LEASE = Duration.ofMinutes(10);
+
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     private Store store;
 
@@ -26,6 +31,7 @@ class StoreMetricsTest {
     void start() throws Exception {
         store = Store.builder()
                 .requestTimeout(Duration.ofSeconds(30))
+                .leaseTtl(LEASE)
                 .start(member -> member.raftAddress("127.0.0.1:0").inMemory().tickInterval(Duration.ofMillis(20)));
     }
 
@@ -36,6 +42,14 @@ class StoreMetricsTest {
 
     private Scrape scrape() {
         return new Scrape(registry.scrape());
+    }
+
+    /** Another thread may count the end of a wait or a hold, just after the caller has learnt of it. */
+    private void awaitValue(String name, double expected) {
+        while (scrape().value(name) != expected && !Thread.currentThread().isInterrupted()) {
+            LockSupport.parkNanos(1_000_000);
+        }
+        assertThat(scrape().value(name)).as(name).isEqualTo(expected);
     }
 
     @Test
@@ -70,7 +84,7 @@ class StoreMetricsTest {
         new Thread(second).start();
         changes.await();
         assertThat(scrape().value("coracle_store_holders")).isEqualTo(1);
-        assertThat(scrape().value("coracle_store_waiters")).isEqualTo(1);
+        awaitValue("coracle_store_waiters", 1);
 
         first.close();
         Hold last = second.get();
@@ -78,14 +92,17 @@ class StoreMetricsTest {
 
         store.close();
         last.lost().join();
-        assertThat(scrape().value("coracle_store_holders")).isZero();
-        assertThat(scrape().value("coracle_store_waiters")).isZero();
-        assertThat(scrape().value("coracle_store_lost_holds_total")).isEqualTo(1);
+        awaitValue("coracle_store_holders", 0);
+        awaitValue("coracle_store_waiters", 0);
+        awaitValue("coracle_store_lost_holds_total", 1);
     }
 
     @Test
     void tagsTellStoresApartAndAConnectedProcessHasNoSize() throws Exception {
-        try (Store connected = Store.connect(store.member().orElseThrow().raftAddress());
+        try (Store connected = Store.builder()
+                        .leaseTtl(LEASE)
+                        .connect(client ->
+                                client.addresses(store.member().orElseThrow().raftAddress()));
                 StoreMetrics ofMember = new StoreMetrics(store, Tags.of("store", "member"));
                 StoreMetrics ofConnected = new StoreMetrics(connected, Tags.of("store", "connected"))) {
             ofConnected.bindTo(registry);

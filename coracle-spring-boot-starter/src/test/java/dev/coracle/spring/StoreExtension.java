@@ -16,6 +16,7 @@ final class StoreExtension implements BeforeAllCallback, AfterAllCallback {
     public void beforeAll(ExtensionContext context) throws Exception {
         store = Store.builder()
                 .requestTimeout(Duration.ofSeconds(30))
+                .leaseTtl(Duration.ofMinutes(10))
                 .start(member -> member.raftAddress("127.0.0.1:0").inMemory().tickInterval(Duration.ofMillis(20)));
         var unused = store.status();
     }
@@ -31,7 +32,8 @@ final class StoreExtension implements BeforeAllCallback, AfterAllCallback {
                 .withPropertyValues(
                         "coracle.store.client.addresses="
                                 + store.member().orElseThrow().raftAddress(),
-                        "coracle.store.request-timeout=30s");
+                        "coracle.store.request-timeout=30s",
+                        "coracle.store.lease-ttl=10m");
     }
 
     @Override

@@ -68,12 +68,13 @@ class StoreLockRegistryTest {
 
     @Test
     void leadershipPassesOnWhenTheLeaderStopsAndReturnsAfterALoss() {
-        CLUSTER.application().withPropertyValues("coracle.store.lease-ttl=2s").run(context -> {
+        CLUSTER.application().run(context -> {
+            LockRegistry there = context.getBean(LockRegistry.class);
             LockRegistryLeaderInitiator first = campaign("first", here);
             LockRegistryLeaderInitiator second = null;
             try {
                 assertThat(nextEvent()).isEqualTo("first leads");
-                second = campaign("second", context.getBean(LockRegistry.class));
+                second = campaign("second", there);
                 first.stop();
                 assertThat(new String[] {nextEvent(), nextEvent()})
                         .containsExactlyInAnyOrder("first has ceased", "second leads");
@@ -86,6 +87,8 @@ class StoreLockRegistryTest {
                         .orElseThrow()
                         .lease();
                 store.keys().revoke(lease).join();
+                // The next use of the lease finds out.
+                there.executeLocked("another", () -> {});
                 assertThat(nextEvent()).isEqualTo("second has ceased");
                 assertThat(nextEvent()).isEqualTo("second leads");
             } finally {

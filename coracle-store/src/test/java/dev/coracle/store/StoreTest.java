@@ -24,6 +24,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -76,6 +77,14 @@ class StoreTest {
         Watch watch = client.keys()
                 .watch(Span.prefix(prefix), client.status().revision() + 1, events -> event.complete(events.get(0)));
         return event.whenComplete((first, failure) -> watch.close());
+    }
+
+    /** Another thread may count the end of a wait or a hold, just after the caller has learnt of it. */
+    private static void awaitActivity(Store store, StoreActivity expected) {
+        while (!store.activity().equals(expected) && !Thread.currentThread().isInterrupted()) {
+            LockSupport.parkNanos(1_000_000);
+        }
+        assertThat(store.activity()).isEqualTo(expected);
     }
 
     private static KeyValue firstEntry(String prefix) {
@@ -170,7 +179,7 @@ class StoreTest {
             assertThatThrownBy(hold::close)
                     .isInstanceOf(HoldLostException.class)
                     .hasMessageContaining("its lease has ended");
-            assertThat(holder.activity()).isEqualTo(new StoreActivity(0, 0, 1, null));
+            awaitActivity(holder, new StoreActivity(0, 0, 1, null));
         }
     }
 
@@ -275,7 +284,7 @@ class StoreTest {
     void readsAndRevisionsLargerThanAFrameArriveInPages() throws Exception {
         ByteString large = ByteString.copyFrom(new byte[1 << 20]);
         ByteString padding = large.substring(100);
-        long lease = client.keys().grant(PATIENT).get().id();
+        long lease = client.keys().grant(Duration.ofHours(1)).get().id();
         for (int i = 10; i < 30; i++) {
             client.keys()
                     .put(Op.put(ByteString.copyFromUtf8("large/" + i).concat(padding), ByteString.EMPTY)
