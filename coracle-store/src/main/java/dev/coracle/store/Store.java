@@ -151,7 +151,7 @@ public interface Store extends AutoCloseable {
     /** Changes the limits on all members. Blocks. Nothing is deleted if the store is larger already. */
     void setLimits(StoreLimits limits);
 
-    /** What this process does with the store. Asks nobody. */
+    /** What this process does with the store. Asks nobody. The counts may lag a moment behind the calls. */
     StoreActivity activity();
 
     /** The member, for its status, its backups and changes of members; empty in a process that has connected. */
