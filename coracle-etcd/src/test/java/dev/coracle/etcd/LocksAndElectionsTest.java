@@ -3,7 +3,12 @@ package dev.coracle.etcd;
 import static dev.coracle.etcd.RawClient.LOCK;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import dev.coracle.store.Hold;
+import dev.coracle.store.Span;
+import dev.coracle.store.internal.client.Requests;
+import dev.coracle.store.internal.facade.DefaultStore;
+import dev.coracle.store.internal.model.Request;
 import org.junit.jupiter.api.Test;
 
 class LocksAndElectionsTest extends Served {
@@ -40,6 +45,37 @@ class LocksAndElectionsTest extends Served {
         client.call(LOCK, 1, "c");
         queue(LOCK, "c", grant(), 2).cancel();
         Members.until(() -> count("c") == 1);
+    }
+
+    @Test
+    void aCanceledWaitLeavesTheKeyToACallThatHasRepeatedIt() throws Exception {
+        String held = client.call(LOCK, 1, "r", 2, grant()).text(2);
+        long lease = grant();
+        String key = "r/" + Long.toHexString(lease);
+        RawClient.Exchange abandoned = queue(LOCK, "r", lease, 2);
+        RawClient.Exchange repeated = client.begin(LOCK, 1, "r", 2, lease);
+        Members.until(() -> client.call(RawClient.RANGE, 1, key).message(2).number(4) == 2);
+        abandoned.cancel();
+        client.call(UNLOCK, 1, held);
+        Fields won = repeated.next();
+        assertThat(won.text(2)).isEqualTo(key);
+        assertThat(client.call(LOCK, 1, "r", 2, lease))
+                .as("a holder writes nothing")
+                .isEqualTo(won);
+    }
+
+    @Test
+    void aWaiterKeepsItsPlaceWhileTheMemberHasNoRoomForWaits() throws Exception {
+        Fields held = client.call(LOCK, 1, "w", 2, grant());
+        ByteString alarm = ByteString.copyFromUtf8("alarm");
+        Requests requests = ((DefaultStore) store).requests();
+        for (int i = 0; i < 4096; i++) {
+            var unused = requests.poll(new Request.AwaitTurn(Span.of(alarm), alarm, held.revision() + 1));
+        }
+        RawClient.Exchange waiter = queue(LOCK, "w", grant(), 2);
+        client.call(UNLOCK, 1, held.text(2));
+        put("alarm", "ends the other waits");
+        assertThat(waiter.next().text(2)).startsWith("w/");
     }
 
     @Test

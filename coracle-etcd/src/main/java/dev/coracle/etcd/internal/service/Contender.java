@@ -22,6 +22,10 @@ import org.slf4j.LoggerFactory;
 /**
  * One call that queues for a lock or an election. Its key is {@code name/<lease in hex>}, so calls with the same lease share
  * one place. If the call is canceled or fails while it waits, the key is removed.
+ *
+ * <p>A removal can be late, for example if its member was cut off. By then the client may have repeated the call elsewhere, and
+ * hold the lock. Unlike in etcd, a call that finds the key therefore writes it again, and a removal takes only what its own call
+ * has written.
  */
 final class Contender {
     /** The lease that etcd grants to a caller without one. Nobody renews it. */
@@ -37,14 +41,16 @@ final class Contender {
     record Won(Parsers.LeaderKey place, long revision) {}
 
     private final Backend backend;
+    private final Winners winners;
     private final Call call;
     private final Parsers.Candidacy candidacy;
     private final boolean setsValue;
     private final Span queue;
 
     /** With {@code setsValue}, a key that exists already gets the candidacy's value. */
-    Contender(Backend backend, Call call, Parsers.Candidacy candidacy, boolean setsValue) {
+    Contender(Backend backend, Winners winners, Call call, Parsers.Candidacy candidacy, boolean setsValue) {
         this.backend = backend;
+        this.winners = winners;
         this.call = call;
         this.candidacy = candidacy;
         this.setsValue = setsValue;
@@ -67,29 +73,42 @@ final class Contender {
         ByteString key = queue.key().concat(ByteString.copyFromUtf8(Long.toString(lease, 16)));
         Span own = Span.of(key);
         Op.Put put = Op.put(key, candidacy.value()).withLease(lease);
-        Op.Txn update =
-                setsValue ? Op.when(Compare.value(own, candidacy.value())).otherwise(put) : Op.all();
         Op.Get get = Op.get(own).withContent(Op.Get.Content.KEYS);
-        return backend.runOnce(Op.when(Compare.absent(own)).then(put).otherwise(get, update))
+        return backend.runOnce(Op.when(Compare.absent(own)).then(put).otherwise(get, takeOver(put)))
                 .thenComposeAsync(
                         result -> {
                             long created = result.results().get(0) instanceof Result.Get found
                                     ? found.entries().get(0).createRevision()
                                     : result.revision();
-                            return await(
-                                    new Parsers.LeaderKey(candidacy.name(), key, created, lease), result.succeeded());
+                            return await(new Parsers.LeaderKey(candidacy.name(), key, created, lease), result);
                         },
-                        call);
+                        call)
+                .thenApply(won -> {
+                    winners.add(won.place().createRevision());
+                    return won;
+                });
     }
 
-    /** Waits for the turn of a key, which this call has either {@code created} or found. */
-    private CompletableFuture<Won> await(Parsers.LeaderKey place, boolean created) {
+    /** Writes a key that exists. If a call has won with it, no removal is due, and only a new value is written. */
+    private Op takeOver(Op.Put put) {
+        Op.Put again = setsValue ? put : new Op.Put(put.key(), ByteString.EMPTY, 0, 0, true, true, false);
+        KeyValue known = backend.localState().keys().get(put.key());
+        if (known == null || !winners.contains(known.createRevision())) {
+            return again;
+        }
+        Span own = Span.of(put.key());
+        Compare same = Compare.createRevision(own, known.createRevision());
+        return (setsValue ? Op.when(same, Compare.value(own, put.value())) : Op.when(same)).otherwise(again);
+    }
+
+    /** Waits for the turn of a key, which this call has {@code enqueued}. */
+    private CompletableFuture<Won> await(Parsers.LeaderKey place, Result.Txn enqueued) {
         CompletableFuture<Won> won = new CompletableFuture<>();
         call.whenEnded(() -> {
             won.completeExceptionally(Status.CANCELLED.asRuntimeException());
             // After a shutdown the client may go on waiting at another member, as it would after a crash.
             if (won.isCompletedExceptionally() && !backend.isClosing()) {
-                withdraw(place, created);
+                withdraw(place.key(), removal(place, enqueued));
             }
         });
         poll(place, won);
@@ -104,7 +123,10 @@ final class Contender {
                         return;
                     }
                     if (failure != null) {
-                        won.completeExceptionally(failure);
+                        // The polls of canceled calls fill the member's limit for seconds. That must not cost a place.
+                        if (!backend.requests().maybeRetry(failure, () -> call.execute(() -> poll(place, won)))) {
+                            won.completeExceptionally(failure);
+                        }
                     } else if (turn != Reply.Turn.WAITING) {
                         confirm(place, won);
                     } else {
@@ -129,27 +151,29 @@ final class Contender {
         });
     }
 
-    /**
-     * Removes the key of a call that has been given up.
-     *
-     * @param evenIfFirst false if the client may know from another call that it holds the lock
-     */
-    private void withdraw(Parsers.LeaderKey place, boolean evenIfFirst) {
-        Op.Txn removal = Queues.removal(place);
+    /** Removes the key of a call that has been given up, unless a later call has taken it over. */
+    private Op.Txn removal(Parsers.LeaderKey place, Result.Txn enqueued) {
+        Span own = Span.of(place.key());
         Compare first = new Compare(
                 queue,
                 Compare.Target.CREATE_REVISION,
                 Compare.Relation.GREATER,
                 place.createRevision() - 1,
                 ByteString.EMPTY);
-        var unused = backend.runOnce(evenIfFirst ? removal : Op.when(first).otherwise(removal))
-                .whenComplete((result, failure) -> {
-                    if (failure != null) {
-                        LOG.warn(
-                                "the key {} of a canceled wait may stay until its lease ends: {}",
-                                Names.quote(place.key()),
-                                Failures.cause(failure).getMessage());
-                    }
-                });
+        // If the call has found the key, the client may know from an earlier one that it holds the lock.
+        return Op.when(Compare.modRevision(own, enqueued.revision()))
+                .then(enqueued.succeeded() ? Op.delete(own) : Op.when(first).otherwise(Op.delete(own)));
+    }
+
+    /** Repeats a removal until it is confirmed: calls are mostly given up while the cluster cannot write. */
+    private void withdraw(ByteString key, Op.Txn removal) {
+        var unused = backend.runOnce(removal).whenComplete((result, failure) -> {
+            if (failure != null && !backend.requests().maybeRetry(failure, () -> withdraw(key, removal))) {
+                LOG.warn(
+                        "the key {} of a canceled wait may stay until its lease ends: {}",
+                        Names.quote(key),
+                        Failures.cause(failure).getMessage());
+            }
+        });
     }
 }

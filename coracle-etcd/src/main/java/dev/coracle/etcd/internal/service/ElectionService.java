@@ -20,6 +20,7 @@ public final class ElectionService {
     private static final String NAME = "v3electionpb.Election/";
 
     private final Backend backend;
+    private final Winners winners = new Winners();
 
     public ElectionService(Backend backend) {
         this.backend = backend;
@@ -34,7 +35,7 @@ public final class ElectionService {
     }
 
     private CompletableFuture<byte[]> campaign(Parsers.Candidacy request, Call call) {
-        return new Contender(backend, call, request, true)
+        return new Contender(backend, winners, call, request, true)
                 .run()
                 .thenApply(won -> backend.header(won.revision()).with(Responses.elected(won.place())));
     }

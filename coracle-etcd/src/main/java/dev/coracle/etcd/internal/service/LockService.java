@@ -16,6 +16,7 @@ public final class LockService {
     private static final String NAME = "v3lockpb.Lock/";
 
     private final Backend backend;
+    private final Winners winners = new Winners();
 
     public LockService(Backend backend) {
         this.backend = backend;
@@ -27,7 +28,7 @@ public final class LockService {
     }
 
     private CompletableFuture<byte[]> lock(Parsers.Candidacy request, Call call) {
-        return new Contender(backend, call, request, false)
+        return new Contender(backend, winners, call, request, false)
                 .run()
                 .thenApply(won -> backend.header(won.revision())
                         .with(Responses.locked(won.place().key())));

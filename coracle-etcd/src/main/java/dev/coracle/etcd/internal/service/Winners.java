@@ -1,0 +1,20 @@
+package dev.coracle.etcd.internal.service;
+
+import java.util.concurrent.atomic.AtomicLongArray;
+
+/** The create revisions of keys with which calls on this member have lately won. It forgets at will. Thread-safe. */
+final class Winners {
+    private final AtomicLongArray revisions = new AtomicLongArray(1024);
+
+    void add(long createRevision) {
+        revisions.set(slotOf(createRevision), createRevision);
+    }
+
+    boolean contains(long createRevision) {
+        return revisions.get(slotOf(createRevision)) == createRevision;
+    }
+
+    private int slotOf(long createRevision) {
+        return Math.floorMod(createRevision, revisions.length());
+    }
+}
