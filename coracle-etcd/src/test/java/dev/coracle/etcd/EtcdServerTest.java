@@ -75,7 +75,10 @@ class EtcdServerTest extends Served {
             Members.until(() -> plain.call("etcdserverpb.Cluster/MemberList").messages(2).stream()
                     .anyMatch(
                             member -> member.set().hasField(4) && member.text(4).equals("http://far.example:2379")));
-            plain.call(RawClient.PUT, 1, "k", 2, "v");
+            // A learner could stop without costing the leader its majority.
+            Members.until(() -> plain.call("etcdserverpb.Cluster/MemberList", 1, true).messages(2).stream()
+                    .noneMatch(member -> member.flag(5)));
+            Members.until(() -> plain.failure(RawClient.PUT, 1, "k", 2, "v").startsWith("OK"));
             RawClient.Exchange needsLeader = strict.open(WATCH).send(1, Fields.of(1, "k"));
             RawClient.Exchange atStopped = other.open(WATCH).send(1, Fields.of(1, "k"));
             atStopped.next();

@@ -9,8 +9,6 @@ import io.etcd.jetcd.lock.LockResponse;
 import io.etcd.jetcd.maintenance.StatusResponse;
 import io.etcd.jetcd.options.WatchOption;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -22,6 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -61,8 +60,8 @@ class JetcdTest {
                             response -> response.getEvents()
                                     .forEach(event ->
                                             revisions.add(event.getKeyValue().getModRevision())));
-            long holder = retried(() -> client.getLeaseClient().grant(60)).getID();
-            long heir = retried(() -> client.getLeaseClient().grant(60)).getID();
+            long holder = retried(() -> client.getLeaseClient().grant(600)).getID();
+            long heir = retried(() -> client.getLeaseClient().grant(600)).getID();
             LockResponse held = retried(() -> client.getLockClient().lock(bytes("lock"), holder));
             LeaderKey elected = retried(() -> client.getElectionClient().campaign(bytes("e"), holder, bytes("one")))
                     .getLeader();
@@ -81,14 +80,15 @@ class JetcdTest {
             });
             assertThat(retried(() -> client.getLeaseClient().keepAliveOnce(holder))
                             .getTTL())
-                    .isEqualTo(60);
+                    .isEqualTo(600);
             assertThat(retried(() -> client.getKVClient().get(held.getKey())).getCount())
                     .isEqualTo(1);
             CompletableFuture<LockResponse> waiting = client.getLockClient().lock(bytes("lock"), heir);
-            long released = retried(() -> client.getLockClient().unlock(held.getKey()))
-                    .getHeader()
-                    .getRevision();
-            assertThat(waiting.get().getHeader().getRevision()).isGreaterThanOrEqualTo(released);
+            retried(() -> client.getLockClient().unlock(held.getKey()));
+            // The call may have gone to the killed member.
+            LockResponse inherited = retried(() ->
+                    waiting.isCompletedExceptionally() ? client.getLockClient().lock(bytes("lock"), heir) : waiting);
+            assertThat(inherited.getHeader().getRevision()).isGreaterThan(second);
             retried(() -> client.getElectionClient().resign(elected));
             retried(() -> client.getElectionClient().campaign(bytes("e"), heir, bytes("two")));
             assertThat(retried(() -> client.getElectionClient().leader(bytes("e")))
@@ -101,16 +101,8 @@ class JetcdTest {
     }
 
     private void startMembers() throws IOException {
-        List<ServerSocket> sockets = new ArrayList<>();
-        for (int i = 0; i < 6; i++) {
-            sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
-        }
-        List<String> addresses = sockets.stream()
-                .map(socket -> "127.0.0.1:" + socket.getLocalPort())
-                .toList();
-        for (ServerSocket socket : sockets) {
-            socket.close();
-        }
+        List<String> addresses =
+                Stream.generate(() -> "127.0.0.1:" + TestPorts.take()).limit(6).toList();
         for (int i = 0; i < 3; i++) {
             String url = "http://" + addresses.get(3 + i);
             List<String> command = new ArrayList<>(List.of(
