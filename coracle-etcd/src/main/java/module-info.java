@@ -2,7 +2,11 @@
 module dev.coracle.etcd {
     requires transitive dev.coracle.store;
     requires io.grpc.netty;
+    requires io.netty.buffer;
+    requires io.netty.codec;
+    requires io.netty.codec.http2;
     requires io.netty.common;
+    requires io.netty.handler;
     requires io.netty.transport;
     requires org.pcollections;
     requires org.slf4j;

@@ -125,8 +125,7 @@ public final class EtcdServer implements AutoCloseable {
     private EtcdServer(Store store, Limits limits, Duration tick) {
         backend = new Backend(store, readers);
         ports = new ClientPorts(limits);
-        methods = new Methods(
-                limits, tick, ports::currentLoop, () -> backend.raft().leader().isPresent());
+        methods = new Methods(limits, tick, () -> backend.raft().leader().isPresent());
     }
 
     /**

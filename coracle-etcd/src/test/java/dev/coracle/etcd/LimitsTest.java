@@ -6,12 +6,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.etcd.internal.call.Limits;
 import dev.coracle.store.Hold;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class LimitsTest extends Served {
     private static final String TOO_MANY = "RESOURCE_EXHAUSTED: etcdserver: too many requests";
     private static final int MANY = 100;
     private static final long ROOMY = 1L << 30;
+    private static final long TIGHT = 8 << 20;
+    private static final String MEGABYTE = "v".repeat(1_000_000);
 
     @Test
     void aConnectionBeyondTheLimitIsClosedUntilAnotherEnds() throws Exception {
@@ -31,6 +36,8 @@ class LimitsTest extends Served {
     @Test
     void aCallBeyondTheLimitIsRefusedUntilAnotherEnds() throws Exception {
         serve(settings -> settings.limits(new Limits(MANY, 1, MANY, MANY, ROOMY)));
+        // Calls that are begun before the connection is up may overtake each other.
+        put("k", "v");
         Hold hold = store.lock("held").acquire();
         RawClient.Exchange waiter = client.begin(RawClient.LOCK, 1, "held");
         assertThat(client.failure(RANGE, 1, "k")).isEqualTo(TOO_MANY);
@@ -52,10 +59,74 @@ class LimitsTest extends Served {
     }
 
     @Test
+    void theUnreadRequestsOfAConnectionAreLimited() throws Exception {
+        serve(settings -> settings.limits(new Limits(MANY, MANY, MANY, MANY, TIGHT)));
+        assertThat(firstEnd(hoard(client, 5)).get()).isEqualTo(TOO_MANY);
+        assertThat(put("k", MEGABYTE)).isPositive();
+    }
+
+    @Test
+    void theUnreadRequestsOfAllConnectionsAreLimitedAndOthersAreServed() throws Exception {
+        serve(settings -> settings.limits(new Limits(MANY, MANY, MANY, MANY, TIGHT)));
+        try (RawClient first = new RawClient(server);
+                RawClient second = new RawClient(server);
+                RawClient third = new RawClient(server)) {
+            CompletableFuture<Object> refusal = CompletableFuture.anyOf(
+                    firstEnd(hoard(first, 3)), firstEnd(hoard(second, 3)), firstEnd(hoard(third, 3)));
+            assertThat(refusal.get()).isEqualTo(TOO_MANY);
+            Fields largeWatch = Fields.of(1, "k".repeat(100_000));
+            assertThat(client.open(WATCH).send(1, largeWatch).next().flag(4)).isFalse();
+        }
+    }
+
+    /** Opens streams with a megabyte each that the server never reads. */
+    private static List<RawClient.Exchange> hoard(RawClient hoarder, int count) {
+        List<RawClient.Exchange> streams = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            streams.add(hoarder.open(RawClient.OBSERVE).send(1, "nobody").send(1, MEGABYTE));
+        }
+        return streams;
+    }
+
+    private static CompletableFuture<Object> firstEnd(List<RawClient.Exchange> calls) {
+        return CompletableFuture.anyOf(calls.stream().map(call -> call.ended).toArray(CompletableFuture<?>[]::new));
+    }
+
+    @Test
+    void aStreamThatCannotTakeItsRefusalIsReset() throws Exception {
+        int count = 8;
+        serve(settings -> settings.limits(new Limits(MANY, MANY, count, MANY, TIGHT)));
+        long start = put("stalled", "");
+        for (int i = 0; i < 100; i++) {
+            put("stalled", "v".repeat(100_000));
+        }
+        List<RawClient.Exchange> stalled = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            stalled.add(client.open(WATCH).send(1, Fields.of(1, "stalled", 3, start)));
+        }
+        // A malformed request is read only if a stream has given its place back.
+        Members.until(() -> {
+            stalled.forEach(stream -> stream.send(9, "v".repeat(100_000)));
+            return client.failure(WATCH, 1, 7).startsWith("INVALID_ARGUMENT");
+        });
+    }
+
+    @Test
+    void servedRequestsNoLongerCount() throws Exception {
+        serve(settings -> settings.limits(new Limits(MANY, MANY, MANY, MANY, TIGHT)));
+        RawClient.Exchange stream = client.open(WATCH);
+        for (int i = 0; i < 10; i++) {
+            client.call(RANGE, 1, "k", 99, MEGABYTE);
+            assertThat(stream.send(1, Fields.of(1, "k"), 9, MEGABYTE).next().flag(4))
+                    .isFalse();
+        }
+    }
+
+    @Test
     void largeResponsesAreDroppedWhileEarlierOnesAreNotTaken() throws Exception {
         serve(settings -> settings.limits(new Limits(MANY, MANY, MANY, MANY, 1 << 20)));
         for (int i = 0; i < 20; i++) {
-            put("big/" + i, "v".repeat(1_000_000));
+            put("big/" + i, MEGABYTE);
         }
         RawClient.Exchange stalled = client.begin(RANGE, 1, "big/", 2, "big0");
         Members.until(() -> client.failure(RANGE, 1, "big/1").contains("dropped"));

@@ -14,6 +14,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
@@ -27,6 +28,7 @@ final class RawClient implements AutoCloseable {
     static final String WATCH = "etcdserverpb.Watch/Watch";
     static final String GRANT = "etcdserverpb.Lease/LeaseGrant";
     static final String REVOKE = "etcdserverpb.Lease/LeaseRevoke";
+    static final String OBSERVE = "v3electionpb.Election/Observe";
     static final String LOCK = "v3lockpb.Lock/Lock";
 
     private final ManagedChannel channel;
@@ -76,6 +78,9 @@ final class RawClient implements AutoCloseable {
 
     /** One call. It takes a response from the server only when it is asked for one. */
     final class Exchange extends ClientCall.Listener<byte[]> {
+        /** Completes with the code and the text of the status, once all responses are taken. */
+        final CompletableFuture<String> ended = new CompletableFuture<>();
+
         private final ClientCall<byte[], byte[]> call;
         private final BlockingQueue<Object> incoming = new LinkedBlockingQueue<>();
 
@@ -93,7 +98,8 @@ final class RawClient implements AutoCloseable {
 
         @Override
         public void onClose(Status status, Metadata trailers) {
-            incoming.add(status.getCode() + ": " + status.getDescription());
+            ended.complete(status.getCode() + ": " + status.getDescription());
+            incoming.add(ended.join());
         }
 
         Exchange send(Object... fields) {

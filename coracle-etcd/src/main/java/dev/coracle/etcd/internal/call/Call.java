@@ -22,6 +22,7 @@ public final class Call implements Executor {
     private static final int SMALL_BYTES = 4 << 10;
 
     private final ServerCall<byte[], byte[]> grpc;
+    private final Inbound.Intake intake;
     private final EventExecutor loop;
     private final AtomicLong unsentTotal;
     private final long maxUnsentBytes;
@@ -33,9 +34,10 @@ public final class Call implements Executor {
     private long unsentBytes;
 
     /** All calls share {@code unsentTotal}, the bytes of the large responses that they still hold. */
-    Call(ServerCall<byte[], byte[]> grpc, EventExecutor loop, AtomicLong unsentTotal, long maxUnsentBytes) {
+    Call(ServerCall<byte[], byte[]> grpc, Inbound.Intake intake, AtomicLong unsentTotal, long maxUnsentBytes) {
         this.grpc = grpc;
-        this.loop = loop;
+        this.intake = intake;
+        loop = intake.loop();
         this.unsentTotal = unsentTotal;
         this.maxUnsentBytes = maxUnsentBytes;
     }
@@ -82,8 +84,9 @@ public final class Call implements Executor {
         return open && grpc.isReady();
     }
 
-    /** Lets one more request in. It may be delivered before this method returns. */
+    /** Lets one more request in, and stops counting the last one. It may be delivered before this method returns. */
     public void requestNext() {
+        intake.onServed();
         grpc.request(1);
     }
 
@@ -128,6 +131,14 @@ public final class Call implements Executor {
         } else {
             endTasks.add(task);
         }
+    }
+
+    boolean hasEnded() {
+        return ended;
+    }
+
+    Inbound.Intake intake() {
+        return intake;
     }
 
     /** Notes that what was sent no longer takes memory. */

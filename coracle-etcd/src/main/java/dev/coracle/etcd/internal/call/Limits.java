@@ -8,8 +8,8 @@ import dev.coracle.node.transport.OpenFiles;
  * @param calls the unary calls under way, including those that wait for a lock
  * @param streams the open streams of watches, renewals and observers
  * @param watches the watches of all streams together
- * @param bufferedBytes the bytes of unary requests under way, and separately those of large responses that clients have not
- *     taken
+ * @param bufferedBytes the limit on each of these: the requests of unary calls, the requests that streams have not served, and
+ *     the large responses that clients have not taken
  */
 public record Limits(int connections, int calls, int streams, int watches, long bufferedBytes) {
     /** The largest message that is read. As in etcd, it leaves room to refuse a request of over 1.5 MiB with the proper error. */

@@ -2,13 +2,13 @@ package dev.coracle.etcd.internal.call;
 
 import dev.coracle.codec.CodecException;
 import dev.coracle.etcd.internal.wire.Parser;
-import dev.coracle.transport.grpc.internal.port.RequestBudget;
 import io.grpc.HandlerRegistry;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.util.concurrent.EventExecutor;
 import java.time.Duration;
 import java.util.HashMap;
@@ -22,7 +22,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The methods of a server, and the admission of their calls. All methods are added before a port opens. */
@@ -36,28 +35,44 @@ public final class Methods extends HandlerRegistry {
     /** As in etcd, a stream that requires a leader outlasts an ordinary election. */
     private static final int MAX_LEADERLESS_TICKS = 3;
 
+    /**
+     * gRPC queues 32 KiB of responses for a call before it is no longer ready, and tiny ones take ten times their size. Only so
+     * many streams get that much. All other calls get {@link #SHORT_QUEUE_BYTES}.
+     */
+    private static final int MAX_LONG_QUEUES = 64;
+
+    private static final int SHORT_QUEUE_BYTES = 1 << 10;
+
     private static final Metadata.Key<String> HAS_LEADER =
             Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
 
     private final Map<String, ServerMethodDefinition<byte[], byte[]>> methods = new HashMap<>();
-    private final Supplier<EventExecutor> currentLoop;
     private final BooleanSupplier knowsLeader;
     private final Duration tick;
     private final Semaphore calls;
     private final Semaphore streams;
+    private final Semaphore longQueues = new Semaphore(MAX_LONG_QUEUES);
+    private final Budget callBudget;
+    private final Budget streamBudget;
     private final long maxUnsentBytes;
     private final AtomicLong unsentBytes = new AtomicLong();
     private final Set<Call> open = ConcurrentHashMap.newKeySet();
     private volatile boolean stopped;
 
     /** Calls {@link StreamHandler#onTick} once per {@code tick}. */
-    public Methods(Limits limits, Duration tick, Supplier<EventExecutor> currentLoop, BooleanSupplier knowsLeader) {
-        this.currentLoop = currentLoop;
+    public Methods(Limits limits, Duration tick, BooleanSupplier knowsLeader) {
         this.knowsLeader = knowsLeader;
         this.tick = tick;
         calls = new Semaphore(limits.calls());
         streams = new Semaphore(limits.streams());
+        callBudget = new Budget(limits.bufferedBytes());
+        streamBudget = new Budget(limits.bufferedBytes());
         maxUnsentBytes = limits.bufferedBytes();
+    }
+
+    /** Counts the requests of a connection. It must be called before the connection's first frame is read. */
+    public void admit(Http2ConnectionHandler connection) {
+        connection.decoder().frameListener(new Inbound(connection, callBudget, streamBudget));
     }
 
     public <T> void unary(String name, Parser<T> parser, Unary<T> method) {
@@ -98,16 +113,25 @@ public final class Methods extends HandlerRegistry {
             if (needsLeader && !knowsLeader.getAsBoolean()) {
                 return refuse(grpc, Errors.NO_LEADER);
             }
+            Inbound.Intake intake = Inbound.opening();
             if (!places.tryAcquire()) {
                 return refuse(grpc, Errors.TOO_MANY_REQUESTS);
             }
-            EventExecutor loop = currentLoop.get();
-            Call call = new Call(grpc, loop, unsentBytes, maxUnsentBytes);
-            Listener listener = listeners.create(call, loop, needsLeader);
+            Call call = new Call(grpc, intake, unsentBytes, maxUnsentBytes);
+            intake.open(call, type == MethodType.UNARY);
+            if (type != MethodType.UNARY && longQueues.tryAcquire()) {
+                call.whenEnded(longQueues::release);
+            } else {
+                grpc.setOnReadyThreshold(SHORT_QUEUE_BYTES);
+            }
+            Listener listener = listeners.create(call, intake.loop(), needsLeader);
             open.add(call);
             call.whenEnded(() -> {
                 open.remove(call);
-                listener.release(places);
+                listener.whenIdle(() -> {
+                    intake.release();
+                    places.release();
+                });
             });
             if (stopped) {
                 call.close(Errors.STOPPED);
@@ -132,13 +156,13 @@ public final class Methods extends HandlerRegistry {
 
         abstract void handle(byte[] request) throws CodecException;
 
-        /** Gives the place of a call back that has ended. */
-        abstract void release(Semaphore places);
+        /** Runs a task on the event loop when a call that has ended has no more work under way. */
+        abstract void whenIdle(Runnable task);
 
         @Override
         public void onMessage(byte[] request) {
             try {
-                if (call.isOpen()) {
+                if (call.isOpen() && call.intake().maybeServe(request.length)) {
                     handle(request);
                 }
             } catch (CodecException | RuntimeException e) {
@@ -166,7 +190,6 @@ public final class Methods extends HandlerRegistry {
             super(call);
             this.parser = parser;
             this.method = method;
-            RequestBudget.limitCurrentCall(() -> call.close(Errors.TOO_MANY_REQUESTS));
         }
 
         @Override
@@ -181,18 +204,18 @@ public final class Methods extends HandlerRegistry {
 
         @Override
         public void onHalfClose() {
-            if (answer == null) {
+            if (answer == null && !call.intake().isEvicted()) {
                 call.close(Status.INVALID_ARGUMENT.withDescription("request: it is missing; send one message"));
             }
         }
 
-        /** A canceled call keeps its place until its work is done. Otherwise canceling would get around the limit. */
+        /** A canceled call keeps its place and its bytes until its work is done, or canceling would get around the limits. */
         @Override
-        void release(Semaphore places) {
+        void whenIdle(Runnable task) {
             if (answer == null || answer.isDone()) {
-                places.release();
+                task.run();
             } else {
-                var unused = answer.whenComplete((response, failure) -> places.release());
+                var unused = answer.whenComplete((response, failure) -> call.execute(task));
             }
         }
     }
@@ -227,7 +250,10 @@ public final class Methods extends HandlerRegistry {
 
         @Override
         public void onHalfClose() {
-            call.guard(handler::onHalfClose);
+            // An evicted call has dropped a request, and must not end as if all were answered.
+            if (!call.intake().isEvicted()) {
+                call.guard(handler::onHalfClose);
+            }
         }
 
         @Override
@@ -237,9 +263,9 @@ public final class Methods extends HandlerRegistry {
         }
 
         @Override
-        void release(Semaphore places) {
+        void whenIdle(Runnable task) {
             ticks.cancel(false);
-            places.release();
+            task.run();
         }
     }
 }

@@ -1,23 +1,26 @@
 package dev.coracle.etcd.internal.port;
 
 import dev.coracle.etcd.internal.call.Limits;
+import dev.coracle.etcd.internal.call.Methods;
 import dev.coracle.node.transport.Waiting;
 import dev.coracle.transport.grpc.RevocableTrust;
 import dev.coracle.transport.grpc.internal.port.LoggedHosts;
-import dev.coracle.transport.grpc.internal.port.RequestBudget;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
 import dev.coracle.transport.grpc.internal.tls.TlsFailures;
 import dev.coracle.transport.grpc.internal.tls.TlsGuard;
-import io.grpc.HandlerRegistry;
 import io.grpc.InsecureServerCredentials;
 import io.grpc.Server;
 import io.grpc.ServerCredentials;
 import io.grpc.TlsServerCredentials;
 import io.grpc.netty.NettyServerBuilder;
+import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
-import io.netty.util.concurrent.EventExecutor;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -41,6 +44,11 @@ public final class ClientPorts {
     private static final long HANDSHAKE_SECONDS = 10;
     private static final long CLOSE_MILLIS = 1_000;
 
+    /** How much of a connection is read at once, and how often before the others get their turn. */
+    private static final int MAX_READ_BYTES = 16 << 10;
+
+    private static final int READS_PER_TURN = 4;
+
     /** Silent connections are pinged, so that those of dead clients give their places back. */
     private static final long PING_SECONDS = 60;
 
@@ -50,26 +58,14 @@ public final class ClientPorts {
     private final Limits limits;
     private final EventLoopGroup loops;
     private final Semaphore connections;
-    private final RequestBudget requestBudget;
     private final LoggedHosts loggedHosts = new LoggedHosts();
     private final List<Server> servers = new ArrayList<>();
 
     public ClientPorts(Limits limits) {
         this.limits = limits;
         connections = new Semaphore(limits.connections());
-        requestBudget = new RequestBudget(limits.bufferedBytes());
         int threads = Math.min(MAX_EVENT_LOOPS, Runtime.getRuntime().availableProcessors() / 2);
         loops = NetworkThreads.newEventLoops("coracle-etcd", Math.max(1, threads));
-    }
-
-    /** The event loop that calls this method. */
-    public EventExecutor currentLoop() {
-        for (EventExecutor loop : loops) {
-            if (loop.inEventLoop()) {
-                return loop;
-            }
-        }
-        throw new IllegalStateException("a call has begun on " + Thread.currentThread() + ", which is no event loop");
     }
 
     /** Runs a short task now and then periodically, until the ports close. */
@@ -78,18 +74,17 @@ public final class ClientPorts {
     }
 
     /** Listens at a URL, and returns the port. */
-    public int listen(URI url, ServerCredentials credentials, HandlerRegistry methods) throws IOException {
+    public int listen(URI url, ServerCredentials credentials, Methods methods) throws IOException {
         InetSocketAddress address = new InetSocketAddress(url.getHost(), url.getPort());
         if (address.isUnresolved()) {
             throw new IOException(url + ": unknown host");
         }
         Server server = NettyServerBuilder.forAddress(address, credentials)
-                .channelFactory(() -> new Acceptor(credentials))
+                .channelFactory(() -> new Acceptor(credentials, methods))
                 .bossEventLoopGroup(loops)
                 .workerEventLoopGroup(loops)
                 .directExecutor()
                 .fallbackHandlerRegistry(methods)
-                .addStreamTracerFactory(requestBudget)
                 .maxInboundMessageSize(Limits.MAX_MESSAGE_BYTES)
                 // Twice the limits, so that a client is refused rather than left to queue its calls.
                 .maxConcurrentCallsPerConnection(2 * (limits.calls() + limits.streams()))
@@ -126,10 +121,12 @@ public final class ClientPorts {
 
     /** A listening socket that counts its connections, and guards those with TLS. */
     private final class Acceptor extends NioServerSocketChannel {
+        private final Methods methods;
         private final boolean encrypted;
         private final @Nullable RevocableTrust trust;
 
-        Acceptor(ServerCredentials credentials) {
+        Acceptor(ServerCredentials credentials, Methods methods) {
+            this.methods = methods;
             encrypted = !(credentials instanceof InsecureServerCredentials);
             trust = credentials instanceof TlsServerCredentials tls
                             && tls.getTrustManagers() != null
@@ -151,6 +148,10 @@ public final class ClientPorts {
                 return 0;
             }
             channel.closeFuture().addListener(closed -> connections.release());
+            channel.config()
+                    .setRecvByteBufAllocator(new AdaptiveRecvByteBufAllocator(64, 2 << 10, MAX_READ_BYTES)
+                            .maxMessagesPerRead(READS_PER_TURN));
+            channel.pipeline().addLast(new Admission(methods));
             if (encrypted) {
                 channel.pipeline().addLast(TlsGuard.installer(trust, failure -> {
                     if (!TlsFailures.isAbandoned(failure)) {
@@ -159,6 +160,36 @@ public final class ClientPorts {
                 }));
             }
             return 1;
+        }
+    }
+
+    /** Passes gRPC's handler of a connection to {@link Methods#admit}, just before it gets its first bytes. */
+    private static final class Admission extends ChannelInboundHandlerAdapter {
+        private final Methods methods;
+
+        Admission(Methods methods) {
+            this.methods = methods;
+        }
+
+        @Override
+        public void channelActive(ChannelHandlerContext context) {
+            context.fireChannelActive();
+            ChannelHandlerContext tls = context.pipeline().context(SslHandler.class);
+            if (tls != null) {
+                // One read may have both the end of the handshake and the first frames.
+                context.pipeline().addAfter(tls.name(), null, new Admission(methods));
+                context.pipeline().remove(this);
+            }
+        }
+
+        @Override
+        public void channelRead(ChannelHandlerContext context, Object message) {
+            Http2ConnectionHandler connection = context.pipeline().get(Http2ConnectionHandler.class);
+            if (connection != null) {
+                methods.admit(connection);
+                context.pipeline().remove(this);
+            }
+            context.fireChannelRead(message);
         }
     }
 }

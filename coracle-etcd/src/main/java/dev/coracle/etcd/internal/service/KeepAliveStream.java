@@ -13,34 +13,49 @@ import io.grpc.Status;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** A stream of renewals. Several are under way at once, and they are answered in order. */
 final class KeepAliveStream implements StreamHandler {
     private static final Parser<Long> LEASE_ID = Parsers.number("LeaseKeepAliveRequest", "ID");
     private static final int MAX_UNANSWERED = 128;
 
+    /** While a server has this many renewals under way, each stream gets only one. The store sets them no limit. */
+    private static final int MAX_UNDER_WAY = 4096;
+
     private final Backend backend;
     private final Call call;
+    private final AtomicInteger underWay;
     private final Deque<CompletableFuture<byte[]>> unanswered = new ArrayDeque<>();
     private boolean expectsRequest = true;
     private boolean halfClosed;
 
-    KeepAliveStream(Backend backend, Call call) {
+    /** All streams share {@code underWay}, the count of their renewals that the store has not answered. */
+    KeepAliveStream(Backend backend, Call call, AtomicInteger underWay) {
         this.backend = backend;
         this.call = call;
+        this.underWay = underWay;
     }
 
     @Override
     public void onRequest(byte[] request) throws CodecException {
         long id = LEASE_ID.parse(request);
+        underWay.incrementAndGet();
         // An election must not end the stream: clients would pause all their renewals before they open another.
-        CompletableFuture<byte[]> answer = backend.repeating(() -> backend.propose(new Request.Renew(id)))
+        CompletableFuture<byte[]> answer = backend.repeating(() -> renew(id))
+                .whenComplete((reply, failure) -> underWay.decrementAndGet())
                 .thenApply(this::renewed)
                 .exceptionally(LeaseService.ifUnknown(backend, id, 0));
         expectsRequest = false;
         unanswered.addLast(answer);
         call.whenDone(answer, unused -> proceed());
         proceed();
+    }
+
+    private CompletableFuture<Reply> renew(long id) {
+        return call.isOpen()
+                ? backend.propose(new Request.Renew(id))
+                : CompletableFuture.failedFuture(Status.CANCELLED.asRuntimeException());
     }
 
     private byte[] renewed(Reply reply) {
@@ -68,9 +83,13 @@ final class KeepAliveStream implements StreamHandler {
         }
         if (halfClosed && unanswered.isEmpty()) {
             call.close(Status.OK);
-        } else if (!expectsRequest && unanswered.size() < MAX_UNANSWERED) {
+        } else if (!expectsRequest && hasRoom()) {
             expectsRequest = true;
             call.requestNext();
         }
+    }
+
+    private boolean hasRoom() {
+        return call.isReady() && unanswered.size() < (underWay.get() < MAX_UNDER_WAY ? MAX_UNANSWERED : 1);
     }
 }

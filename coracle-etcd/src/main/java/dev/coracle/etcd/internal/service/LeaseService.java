@@ -12,6 +12,7 @@ import dev.coracle.store.internal.model.Request;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 
 /** The service {@code Lease}. */
@@ -24,6 +25,7 @@ public final class LeaseService {
     private static final long UNKNOWN_LEASE_TTL = -1;
 
     private final Backend backend;
+    private final AtomicInteger renewalsUnderWay = new AtomicInteger();
 
     public LeaseService(Backend backend) {
         this.backend = backend;
@@ -34,7 +36,7 @@ public final class LeaseService {
         methods.unary(NAME + "LeaseRevoke", Parsers.number("LeaseRevokeRequest", "ID"), this::revoke);
         methods.unary(NAME + "LeaseTimeToLive", Parsers::inspect, this::timeToLive);
         methods.unary(NAME + "LeaseLeases", bytes -> bytes, (unused, call) -> list());
-        methods.stream(NAME + "LeaseKeepAlive", call -> new KeepAliveStream(backend, call));
+        methods.stream(NAME + "LeaseKeepAlive", call -> new KeepAliveStream(backend, call, renewalsUnderWay));
     }
 
     private CompletableFuture<byte[]> grant(Parsers.Grant request, Call call) {
