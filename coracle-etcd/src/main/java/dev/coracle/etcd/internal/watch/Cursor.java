@@ -4,6 +4,7 @@ import dev.coracle.store.Event;
 import dev.coracle.store.KeyValue;
 import dev.coracle.store.Span;
 import dev.coracle.store.internal.member.ChangeFeed;
+import dev.coracle.store.internal.model.EventScan;
 import dev.coracle.store.internal.model.History;
 import dev.coracle.store.internal.model.Reader;
 import dev.coracle.store.internal.model.State;
@@ -80,9 +81,11 @@ public final class Cursor {
         }
         List<Event> events = new ArrayList<>();
         long bytes = 0;
+        EventScan scan = new EventScan(history, span);
         for (int visits = 0; next <= history.newest() && bytes < PAGE_BYTES && visits < PAGE_VISITS; next++) {
-            for (Event event : history.eventsAt(next)) {
-                visits++;
+            List<Event> candidates = scan.eventsAt(next);
+            visits += Math.max(1, candidates.size());
+            for (Event event : candidates) {
                 if (span.contains(event.entry().key())) {
                     events.add(history.visible(event));
                     bytes += bytesOf(event);
