@@ -89,8 +89,12 @@ class StoreCommandTest {
                 .redirectError(folder.resolve("log").toFile())
                 .start();
         try (BufferedReader out = process.inputReader()) {
-            Matcher ready = READY.matcher(out.readLine());
-            assertThat(ready.matches()).isTrue();
+            // The JVM prints its own warnings here too.
+            Matcher ready = out.lines()
+                    .map(READY::matcher)
+                    .filter(Matcher::matches)
+                    .findFirst()
+                    .orElseThrow();
             try (Store store = Store.builder()
                     .requestTimeout(Duration.ofSeconds(60))
                     .connect(client -> client.addresses(ready.group(1)))) {

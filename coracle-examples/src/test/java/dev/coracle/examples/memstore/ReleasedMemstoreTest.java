@@ -9,6 +9,7 @@ import dev.coracle.SessionId;
 import dev.coracle.StoppedMember;
 import dev.coracle.examples.Released;
 import dev.coracle.examples.ThisProgram;
+import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -123,10 +124,18 @@ class ReleasedMemstoreTest {
         return process;
     }
 
+    /** A member may log a warning before it is ready, for example about a peer that has not started yet. */
     private static String webAddress(Process member) throws IOException {
-        Matcher ready = READY.matcher(String.valueOf(member.inputReader().readLine()));
-        assertThat(ready.matches()).isTrue();
-        return ready.group(1);
+        BufferedReader out = member.inputReader();
+        StringBuilder seen = new StringBuilder();
+        for (String line = out.readLine(); line != null; line = out.readLine()) {
+            Matcher ready = READY.matcher(line);
+            if (ready.matches()) {
+                return ready.group(1);
+            }
+            seen.append(line).append('\n');
+        }
+        throw new AssertionError("the member ended before it was ready:\n" + seen);
     }
 
     private static JsonNode json(String url) throws Exception {
