@@ -269,23 +269,23 @@ class RaftexampleTest {
         }
     }
 
+    /** Only a leader is sure to learn of its own removal: a follower may be cut off before it hears of the commit. */
     @Test
-    void whoIsRemovedAnswersAndEnds() throws Exception {
-        List<String> peers = new ArrayList<>();
-        for (int i = 0; i < 3; i++) {
-            peers.add("http://127.0.0.1:" + Ports.free());
-        }
-        List<RaftexampleNode> nodes = new ArrayList<>();
-        List<RaftexampleOptions> all = List.of(options(1, peers), options(2, peers), options(3, peers));
-        for (RaftexampleOptions each : all) {
-            nodes.add(start(each));
-        }
-        for (int i = 0; i < 2; i++) {
-            done(all.get(i), "DELETE /" + (i + 1), "");
-            assertThat(nodes.get(i).ended().get(30, TimeUnit.SECONDS)).isNull();
-        }
-        assertThat(nodes.get(2).ended()).isNotDone();
-        done(all.get(2), "PUT /last", "one");
+    void aLeaderThatIsRemovedAnswersAndEnds() throws Exception {
+        List<String> peers = List.of("http://127.0.0.1:" + Ports.free(), "http://127.0.0.1:" + Ports.free());
+        RaftexampleOptions one = options(1, peers.subList(0, 1));
+        RaftexampleOptions two = options(2, peers);
+        two.join = true;
+        RaftexampleNode leader = start(one);
+        done(one, "POST /2", peers.get(1));
+        RaftexampleNode follower = start(two);
+        done(two, "PUT /first", "one");
+
+        done(one, "DELETE /1", "");
+
+        assertThat(leader.ended().get(30, TimeUnit.SECONDS)).isNull();
+        done(two, "PUT /last", "one");
+        assertThat(follower.ended()).isNotDone();
     }
 
     /**
