@@ -133,7 +133,7 @@ class RaftexampleTest {
                 assertThat(call(each, "GET " + value.getKey().substring("value.".length()), ""))
                         .endsWith("\r\n\r\n" + value.getValue());
             }
-            assertThat(call(each, "PUT /new-" + each.id, "v" + each.id)).startsWith("HTTP/1.1 204");
+            done(each, "PUT /new-" + each.id, "v" + each.id);
         }
         for (RaftexampleOptions each : nodes) {
             assertThat(call(each, "GET /new-1", "")).endsWith("\r\n\r\nv1");
@@ -151,7 +151,7 @@ class RaftexampleTest {
             start(each);
         }
         for (RaftexampleOptions each : nodes) {
-            assertThat(call(each, "PUT /from-" + each.id, "v" + each.id)).startsWith("HTTP/1.1 204");
+            done(each, "PUT /from-" + each.id, "v" + each.id);
         }
         for (RaftexampleOptions each : nodes) {
             for (int i = 1; i <= 3; i++) {
@@ -166,11 +166,10 @@ class RaftexampleTest {
         for (RaftexampleOptions each : nodes) {
             assertThat(call(each, "GET /from-1", "")).endsWith("\r\n\r\nv1");
         }
-        // A follower's changes reach the leader, too.
+        // A follower's changes reach the leader, too. It drops one that arrives before it has applied the last.
         for (RaftexampleOptions each : nodes) {
-            assertThat(call(each, "POST /" + (each.id + 3), "http://127.0.0.1:1"))
-                    .startsWith("HTTP/1.1 204");
-            assertThat(call(each, "DELETE /" + (each.id + 3), "")).startsWith("HTTP/1.1 204");
+            done(each, "POST /" + (each.id + 3), "http://127.0.0.1:1");
+            done(each, "DELETE /" + (each.id + 3), "");
         }
     }
 
@@ -313,7 +312,7 @@ class RaftexampleTest {
         two.join = true;
         assertThat(call(one, "POST /2", both.get(1))).startsWith("HTTP/1.1 ");
         RaftexampleNode second = start(two);
-        assertThat(call(two, "PUT /before", "x")).startsWith("HTTP/1.1 204");
+        done(two, "PUT /before", "x");
         for (int i = opened.size() - 1; i >= 0; i--) {
             opened.get(i).close();
         }
@@ -325,7 +324,7 @@ class RaftexampleTest {
         start(one);
         start(two);
         assertThat(call(two, "GET /before", "")).endsWith("\r\n\r\nx");
-        assertThat(call(one, "PUT /after", "y")).startsWith("HTTP/1.1 204");
+        done(one, "PUT /after", "y");
         assertThat(call(two, "GET /after", "")).endsWith("\r\n\r\ny");
     }
 
