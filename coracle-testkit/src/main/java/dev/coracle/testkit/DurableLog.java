@@ -59,6 +59,10 @@ final class DurableLog {
     private final BitSet changes = new BitSet();
 
     private long baseIndex = -1;
+
+    /** The term of the snapshot at {@link #baseIndex}; 0 if the log does not begin with one. */
+    private long baseTerm;
+
     private long lastIndex = -1;
     private long term;
     private long vote;
@@ -88,6 +92,11 @@ final class DurableLog {
     /** The term of an entry, 0 if it is not there. */
     long term(long index) {
         return index > baseIndex && index <= lastIndex ? terms[(int) index] : 0;
+    }
+
+    /** Whether this log begins with a snapshot that contradicts an entry of an earlier log. */
+    boolean contradicts(DurableLog earlier) {
+        return baseTerm != 0 && earlier.term(baseIndex) != 0 && earlier.term(baseIndex) != baseTerm;
     }
 
     long currentTerm() {
@@ -236,6 +245,7 @@ final class DurableLog {
         if (lastIndex < 0 || index > lastIndex + 1 || index <= baseIndex) {
             // The oldest segment that is left, or a log that goes on behind a snapshot that is gone.
             baseIndex = index - 1;
+            baseTerm = 0;
             lastIndex = index - 1;
         }
         if (index >= terms.length) {
@@ -251,6 +261,7 @@ final class DurableLog {
         snapshotIndex = Math.max(snapshotIndex, index);
         if (index > lastIndex || (index > baseIndex && terms[(int) index] != snapshotTerm)) {
             baseIndex = index;
+            baseTerm = snapshotTerm;
             lastIndex = index;
             if (index >= terms.length) {
                 terms = Arrays.copyOf(terms, (int) Math.max(index + 1, terms.length * 2L));

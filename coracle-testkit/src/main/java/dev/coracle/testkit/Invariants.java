@@ -151,12 +151,15 @@ final class Invariants {
                     "node " + id + " starts with term " + now.currentTerm() + " and vote " + now.vote()
                             + ", and its disk held " + before.currentTerm() + " and " + before.vote());
         }
+        if (now.contradicts(before) && !isCommitted(before, now.baseIndex())) {
+            // A leader's snapshot replaced that entry and what followed; its record was not synced, and is there.
+            return;
+        }
         for (long index = Math.max(before.baseIndex(), now.baseIndex()) + 1; index <= before.lastIndex(); index++) {
             if (before.term(index) == now.term(index)) {
                 continue;
             }
-            boolean committed = index <= committedUpTo && committedTerms[(int) index] == before.term(index);
-            if (!committed && now.term(index) > before.term(index)) {
+            if (!isCommitted(before, index) && now.term(index) > before.term(index)) {
                 // A later leader's entries replaced it and what followed; that write was not synced, and is there.
                 return;
             }
@@ -173,6 +176,10 @@ final class Invariants {
                     "node " + id + " starts with a log up to " + now.lastIndex() + ", and it was durable up to "
                             + before.lastIndex());
         }
+    }
+
+    private boolean isCommitted(DurableLog log, long index) {
+        return index <= committedUpTo && committedTerms[(int) index] == log.term(index);
     }
 
     private void checkEntry(long id, long index, long term, long hash) {

@@ -125,6 +125,12 @@ class SimulationTest {
         assertThatThrownBy(() -> ALL.only("all", "x")).hasMessageStartingWith("operations: ");
     }
 
+    /** In this seed, a power cut leaves the unsynced record of a snapshot that contradicts the member's log. */
+    @Test
+    void entriesThatALeadersSnapshotReplacesAreNotReportedAsForgotten() {
+        assertThat(ALL.run(9_017_597).operations()).isPositive();
+    }
+
     /** A machine that counts what its process has applied, which a restart forgets. */
     @Test
     void aSeedThatFailsIsMadeSmaller() {
