@@ -339,16 +339,22 @@ class SnapshotTransferTest {
         assertThat(RecordingInbound.next(receiving.dropped)).isEqualTo(METADATA.id());
     }
 
-    @Test
-    void aSnapshotThatIsStoredIsNotSentAgainToTellItsSender() throws Exception {
+    /** Stores a snapshot that the node cannot take yet, and returns a second connection for it. */
+    private RawPeer resumeWhileTheNodeIsFull(byte[] data) throws Exception {
         GrpcTransport b = open(config(2, receiving), receiver);
-        byte[] data = {1, 2, 3, 4};
         receiver.fill();
-        RawPeer first = announce(b, 4).send(chunk(0, data)).send(end(data));
+        RawPeer first = announce(b, data.length).send(chunk(0, data)).send(end(data));
         receiver.awaitRefusals();
         first.breakOff();
-        RawPeer second = announce(b, 4);
+        RawPeer second = announce(b, data.length);
         assertHolds(second, data);
+        return second;
+    }
+
+    @Test
+    void aSnapshotThatIsStoredIsNotSentAgainToTellItsSender() throws Exception {
+        byte[] data = {1, 2, 3, 4};
+        RawPeer second = resumeWhileTheNodeIsFull(data);
 
         receiver.makeRoom();
 
@@ -359,14 +365,8 @@ class SnapshotTransferTest {
 
     @Test
     void aResumedConnectionIsNotAcknowledgedBeforeItsLastChunk() throws Exception {
-        GrpcTransport b = open(config(2, receiving), receiver);
         byte[] data = {1, 2, 3, 4};
-        receiver.fill();
-        RawPeer first = announce(b, 4).send(chunk(0, data)).send(end(data));
-        receiver.awaitRefusals();
-        first.breakOff();
-        RawPeer second = announce(b, 4);
-        assertHolds(second, data);
+        RawPeer second = resumeWhileTheNodeIsFull(data);
 
         receiver.makeRoom();
         assertThat(receiver.next()).isEqualTo(install(1, 2));
