@@ -88,12 +88,13 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
         SocketAddress direct = framesFailed ? null : framed.get();
         Attempt attempt = direct == null ? grpcAttempt(from, target) : framedAttempt(from, target, direct);
         ClientCall<Payload, byte[]> call = attempt.call;
-        current = attempt;
         call.start(attempt, new Metadata());
         call.request(2);
         call.sendMessage(Payload.of(
                 new SnapshotHead.Format(config.messageCodec()),
                 new SnapshotHead(identity.handshakeWith(message.to()), message, from.size())));
+        // Only now may other threads cancel the call: gRPC's calls are not thread-safe while they start.
+        current = attempt;
         String reason = cancelReason();
         if (reason != null) {
             call.cancel(reason, null);
