@@ -52,6 +52,9 @@ final class SimProcess {
     /** What has arrived during the pause, in that order. */
     private final ArrayDeque<Runnable> unread = new ArrayDeque<>();
 
+    /** What other processes do when their connections to this one break. */
+    private final List<Runnable> connections = new ArrayList<>();
+
     private long deafUntilNanos;
     private boolean applying;
 
@@ -122,6 +125,22 @@ final class SimProcess {
         ended = true;
         agents.clear();
         List.copyOf(coroutines).forEach(Coroutine::kill);
+        List<Runnable> broken = List.copyOf(connections);
+        connections.clear();
+        broken.forEach(Runnable::run);
+    }
+
+    /** Like {@link #arrives}, but the sender notices if this process ends before it has read it. */
+    void arrivesOrBreaks(long delayNanos, Runnable action, Runnable onBreak) {
+        if (ended) {
+            onBreak.run();
+            return;
+        }
+        connections.add(onBreak);
+        arrives(delayNanos, () -> {
+            connections.remove(onBreak);
+            action.run();
+        });
     }
 
     /** Plans something that this process does. */

@@ -777,8 +777,7 @@ final class SimulatedNetwork {
                 return;
             }
             if (address == null) {
-                close(source);
-                report(install, true);
+                fail(install, source);
                 return;
             }
             events.after(delay(), () -> {
@@ -787,11 +786,11 @@ final class SimulatedNetwork {
                         || target.inbound == null
                         || isCut(process.host().address(), address)
                         || !greets(target, install.to())) {
-                    close(source);
-                    report(install, true);
+                    fail(install, source);
                     return;
                 }
-                target.process.arrives(0, () -> receive(install, source, target, address));
+                target.process.arrivesOrBreaks(
+                        0, () -> receive(install, source, target, address), () -> fail(install, source));
             });
         }
 
@@ -802,8 +801,7 @@ final class SimulatedNetwork {
                 sink = target.binding.snapshots().create(0, install.snapshot().metadata());
             } catch (StorageException e) {
                 target.binding.listener().storageFailed(e);
-                close(source);
-                report(install, true);
+                fail(install, source);
                 return;
             }
             passOn(install, source, source.data(), sink, target, address);
@@ -845,7 +843,13 @@ final class SimulatedNetwork {
                 report(install, !done);
                 return;
             }
-            target.process.arrives(delay(), () -> passOn(install, source, data, sink, target, address));
+            target.process.arrivesOrBreaks(
+                    delay(), () -> passOn(install, source, data, sink, target, address), () -> fail(install, source));
+        }
+
+        private void fail(Message.InstallSnapshot install, SnapshotStore.Source source) {
+            close(source);
+            report(install, true);
         }
 
         private void report(Message.InstallSnapshot install, boolean failed) {

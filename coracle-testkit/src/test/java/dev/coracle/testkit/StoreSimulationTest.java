@@ -62,6 +62,12 @@ class StoreSimulationTest {
         assertThat(covered).containsExactlyInAnyOrderElementsOf(calls);
     }
 
+    /** In this seed, a joining member ends while it receives a snapshot. */
+    @Test
+    void aTransferToAProcessThatEndsIsRepeated() {
+        assertThat(Simulation.ofSharedStructures().run(1_001_587).operations()).isPositive();
+    }
+
     @Test
     void theSameSeedGivesTheSameRun() {
         assertThat(Simulation.ofSharedStructures().run(1)).isEqualTo(REPORTS.get(0));
