@@ -35,6 +35,8 @@ final class Applier extends ApplicationAgent {
     /** Bursts need real time, so a simulation has none. */
     private boolean hasRealThread;
 
+    private boolean begun;
+    private boolean ended;
     private long appliedIndex;
     private long appliedTerm;
     private ConfState configuration;
@@ -95,6 +97,13 @@ final class Applier extends ApplicationAgent {
     private void perform(ApplyWork next) throws StorageException {
         // What the state machine did before may have left an interrupt.
         Thread.interrupted();
+        if (!begun) {
+            begun = true;
+            if (!(next instanceof ApplyWork.Restore)) {
+                begin(ApplierActivity.Step.RESTORE, 0);
+                stateMachine.beginEmpty();
+            }
+        }
         if (next instanceof ApplyWork.Entries entries) {
             inBurst(entries.requests == null ? 0 : entries.requests.length, () -> apply(entries));
         } else if (next instanceof ApplyWork.Reads reads) {
@@ -181,7 +190,7 @@ final class Applier extends ApplicationAgent {
             stateMachine.restore(metadata, source.data());
             observer.onSnapshotRestored(clock.nanoTime() - begin, source.size());
         } catch (IOException | RuntimeException e) {
-            throw new RestoreException(metadata, e);
+            throw e.getCause() instanceof StorageException storage ? storage : new RestoreException(metadata, e);
         }
         appliedIndex = metadata.index();
         appliedTerm = metadata.term();
@@ -190,6 +199,15 @@ final class Applier extends ApplicationAgent {
 
     private void pin(ApplyWork.Pin pin) {
         SnapshotMetadata metadata = new SnapshotMetadata(appliedIndex, appliedTerm, configuration);
-        pin.pinned = new PinnedState(metadata, stateMachine.snapshot());
+        pin.pinned = new PinnedState(metadata, stateMachine.snapshot(metadata));
+    }
+
+    @Override
+    int afterStop() {
+        if (!ended) {
+            ended = true;
+            stateMachine.end();
+        }
+        return 0;
     }
 }

@@ -1,8 +1,11 @@
 package dev.coracle.node;
 
 import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The file operations that a log and its snapshots need, and nothing else; a path is only a name here. May be used by
@@ -31,11 +34,46 @@ public interface Disk {
         }
     }
 
+    /**
+     * What is known of a name.
+     *
+     * @param identity equal for two names of one file while both exist; null if the system does not tell
+     * @param modified rises with the time of the last write, in any unit; 0 if the system does not tell
+     */
+    record Attributes(Kind kind, long size, @Nullable Object identity, long modified) {
+        /** What a name leads to. */
+        public enum Kind {
+            /** A regular file. */
+            FILE,
+            /** A directory. */
+            DIRECTORY,
+            /** A symbolic link, a device or the like. */
+            OTHER
+        }
+
+        /** Tells whether both are known to describe the same file. */
+        public boolean isSameFile(Attributes other) {
+            return identity != null && identity.equals(other.identity);
+        }
+    }
+
     /** The names in a directory, sorted. */
     List<String> list(Path directory) throws IOException;
 
     /** Tells whether there is a file or directory of that name. */
     boolean exists(Path path) throws IOException;
+
+    /** Describes a name, without following a symbolic link. By default only kind and size are known. */
+    default Attributes attributes(Path path) throws IOException {
+        try {
+            list(path);
+            return new Attributes(Attributes.Kind.DIRECTORY, 0, null, 0);
+        } catch (NotDirectoryException e) {
+            try (DiskFile file = open(path, Mode.READ)) {
+                return new Attributes(Attributes.Kind.FILE, file.size(), null, 0);
+            }
+        }
+    }
 
     /** Creates a directory and those above it, readable only by the owner. Not durable before {@link #syncDirectory}. */
     void createDirectories(Path directory) throws IOException;
@@ -62,6 +100,11 @@ public interface Disk {
 
     /** Gives a file or directory another name, replacing a file of that name. Not durable before the directory is synced. */
     void rename(Path from, Path to) throws IOException;
+
+    /** Gives a file a further name, a hard link. Not durable before the directory is synced. Fails by default. */
+    default void link(Path existing, Path name) throws IOException {
+        throw new FileSystemException(name.toString(), existing.toString(), "this disk has no hard links");
+    }
 
     /** Deletes a file or an empty directory. */
     void delete(Path path) throws IOException;

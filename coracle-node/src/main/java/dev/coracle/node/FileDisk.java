@@ -9,6 +9,7 @@ import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
@@ -23,6 +24,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.WeakHashMap;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The real disk, through {@link FileChannel}. What it creates belongs to the owner alone: directories are 0700, files
@@ -78,6 +80,16 @@ public final class FileDisk implements Disk {
     }
 
     @Override
+    public Attributes attributes(Path path) throws IOException {
+        BasicFileAttributes found = Files.readAttributes(path, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
+        Attributes.Kind kind = found.isRegularFile()
+                ? Attributes.Kind.FILE
+                : found.isDirectory() ? Attributes.Kind.DIRECTORY : Attributes.Kind.OTHER;
+        return new Attributes(
+                kind, found.size(), found.fileKey(), found.lastModifiedTime().to(TimeUnit.NANOSECONDS));
+    }
+
+    @Override
     public void createDirectories(Path directory) throws IOException {
         Files.createDirectories(directory, ownerOnly(directory, "rwx------"));
     }
@@ -101,6 +113,15 @@ public final class FileDisk implements Disk {
     @Override
     public void rename(Path from, Path to) throws IOException {
         Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+    }
+
+    @Override
+    public void link(Path existing, Path name) throws IOException {
+        try {
+            Files.createLink(name, existing);
+        } catch (UnsupportedOperationException e) {
+            Disk.super.link(existing, name);
+        }
     }
 
     @Override

@@ -26,7 +26,7 @@ sealed interface SnapshotWork {
     /**
      * How writing ended.
      *
-     * @param bytes what its data took
+     * @param bytes what its data and its copied files took
      * @param failure why there is no snapshot, or null if it is durable
      */
     record Written(

@@ -100,7 +100,7 @@ final class SnapshotWriter extends ApplicationAgent {
                 sink.commit();
             }
             failed = false;
-            return new SnapshotWork.Written(pinned.metadata, out.bytes, null);
+            return new SnapshotWork.Written(pinned.metadata, out.bytes + state.copiedBytes(), null);
         } catch (IOException e) {
             LOGGER.error("the snapshot at {} could not be written", pinned.metadata.index(), e);
             return new SnapshotWork.Written(pinned.metadata, 0, e.getMessage() == null ? e.toString() : e.getMessage());

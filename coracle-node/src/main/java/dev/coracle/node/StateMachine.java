@@ -18,10 +18,18 @@ public interface StateMachine {
         /** Writes the pinned state. Called once, by another thread than the applier's. */
         void writeTo(OutputStream out) throws IOException;
 
+        /** How many bytes the snapshot has copied to files beside its data. Asked after {@link #writeTo}. */
+        default long copiedBytes() {
+            return 0;
+        }
+
         /** Unpins. Called by the thread that wrote, also if writing failed or never began. */
         @Override
         void close();
     }
+
+    /** Called before all else, unless the node begins with a {@link #restore}. */
+    default void beginEmpty() {}
 
     /**
      * Applies a committed entry that carries data.
@@ -53,6 +61,22 @@ public interface StateMachine {
     /** Pins the state as of the last applied entry. Must not take long. */
     PinnedSnapshot snapshot();
 
-    /** Replaces the state by a snapshot's. */
+    /** The same with what the snapshot will cover. The node calls only this method. */
+    default PinnedSnapshot snapshot(SnapshotMetadata metadata) {
+        return snapshot();
+    }
+
+    /**
+     * The size of the files that the last written or restored snapshot has beside its data. Asked by the loop's thread, so it
+     * must be thread-safe and must not block.
+     */
+    default long snapshotFileBytes() {
+        return 0;
+    }
+
+    /** Replaces the state by a snapshot's. An exception whose cause is a {@link StorageException} is reported as that. */
     void restore(SnapshotMetadata metadata, InputStream data) throws IOException;
+
+    /** Called once when the node has stopped, after all other calls of the applier. Must not throw. */
+    default void end() {}
 }
