@@ -584,12 +584,17 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
 
     /**
      * The same with an observer between the node and the state machine: commands, snapshots and restores go to {@code
-     * observer}, which passes them on. Queries see the state machine itself.
+     * observer}, which passes them on. Queries see the state machine itself. The observer of a {@link DiskStateMachine} must
+     * be one too, or open and close the machine itself.
      */
     public Raft<C, R, S> start(World world, StateMachine<C, R> observer) throws StartException, StorageException {
         Settings<C, R, S> checked = settings.copy();
         checked.applied = observer;
         checked.check();
+        if (checked.isOnDisk()) {
+            // It must not adopt the dialect of a cluster that it joins.
+            checked.dialect = Dialect.NATIVE;
+        }
         return new Raft<>(checked, Engine.start(checked, world));
     }
 

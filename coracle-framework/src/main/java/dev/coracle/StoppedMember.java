@@ -5,6 +5,8 @@ import dev.coracle.internal.backup.Backup;
 import dev.coracle.internal.backup.BackupHead;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.checkpoint.CheckpointStore;
+import dev.coracle.internal.checkpoint.Checkpoints;
 import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.directory.DataDirectory;
@@ -71,12 +73,13 @@ public final class StoppedMember implements AutoCloseable {
     private final StoredMembers members;
     private EntryId last;
 
-    private StoppedMember(World world, DataDirectory directory, ClusterFile file, SnapshotStore snapshots, LogStore log)
+    private StoppedMember(
+            World world, DataDirectory directory, ClusterFile file, FileSnapshotStore snapshots, LogStore log)
             throws IOException, StorageException {
         this.world = world;
         this.directory = directory;
         this.file = file;
-        this.snapshots = snapshots;
+        this.snapshots = streams(world, directory, snapshots);
         this.log = log;
         recovered = log.recover(GROUP);
         LogFormat format = NativeFormat.INSTANCE;
@@ -85,6 +88,11 @@ public final class StoppedMember implements AutoCloseable {
         List<EntryId> terms = recovered.terms();
         last = new EntryId(terms.get(terms.size() - 1).term(), recovered.lastIndex());
         forEachEntry(members::apply);
+    }
+
+    /** The snapshots with the files of their checkpoints, if they have any. */
+    private static SnapshotStore streams(World world, DataDirectory directory, FileSnapshotStore snapshots) {
+        return CheckpointStore.forStreams(new Checkpoints(world.disk(), directory.path(), snapshots));
     }
 
     /** Reads the log behind the snapshot, a page at a time. */
@@ -175,7 +183,7 @@ public final class StoppedMember implements AutoCloseable {
             FileSnapshotStore snapshots = FileSnapshotStore.open(world.disk(), directory.snapshots(), GROUP);
             Version required;
             try (LogStore log = openLog(world.disk(), directory, snapshots, logStore)) {
-                required = fill(log, snapshots, reader);
+                required = fill(log, streams(world, directory, snapshots), reader);
             }
             long clusterId = newClusterId(world);
             ClusterFile file = reader.head()

@@ -29,7 +29,7 @@ public interface StateMachine {
     }
 
     /** Called before all else, unless the node begins with a {@link #restore}. */
-    default void beginEmpty() {}
+    default void beginEmpty() throws StorageException {}
 
     /**
      * Applies a committed entry that carries data.

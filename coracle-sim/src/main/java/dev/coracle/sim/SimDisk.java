@@ -12,11 +12,14 @@ import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -55,7 +58,9 @@ public final class SimDisk {
         /** {@link DiskFile#sync}. */
         SYNC,
         /** {@link DiskFile#truncate}. */
-        TRUNCATE
+        TRUNCATE,
+        /** {@link Disk#link}, with the new name. */
+        LINK
     }
 
     /** Decides about each operation whether it fails. */
@@ -110,6 +115,9 @@ public final class SimDisk {
     private int processes;
     private long durableChanges;
 
+    /** Counts modifications, in place of a clock. */
+    private long modifications;
+
     /** An empty disk without limit. */
     public SimDisk() {
         root = new Directory();
@@ -123,6 +131,7 @@ public final class SimDisk {
         capacityBytes = original.capacityBytes;
         usedBytes = original.usedBytes;
         processes = original.processes;
+        modifications = original.modifications;
     }
 
     /** Another disk with the same content, durable and not, without faults, locks and open files. */
@@ -142,11 +151,14 @@ public final class SimDisk {
             copy.durableContent.become(file.durableContent);
             copy.size = file.size;
             copy.durableSize = file.durableSize;
+            copy.links = file.links;
+            copy.modified = file.modified;
             return copy;
         }
         Directory copy = new Directory();
         copies.put(node, copy);
         Directory directory = (Directory) node;
+        copy.modified = directory.modified;
         directory.names.forEach((name, child) -> copy.names.put(name, copy(child, copies)));
         directory.durableNames.forEach((name, child) -> copy.durableNames.put(name, copy(child, copies)));
         return copy;
@@ -224,8 +236,16 @@ public final class SimDisk {
             }
         }
         unsynced.clear();
-        usedBytes = 0;
         root.restart();
+        Set<FileNode> counted = Collections.newSetFromMap(new IdentityHashMap<>());
+        usedBytes = 0;
+        forEachFile(root, file -> {
+            if (counted.add(file)) {
+                file.links = 0;
+                usedBytes += file.size;
+            }
+            file.links++;
+        });
     }
 
     // ---- what would be left
@@ -309,15 +329,17 @@ public final class SimDisk {
         unsynced.removeIf(change -> change instanceof NameChange name && name.node() == node);
         above.names.values().remove(node);
         above.durableNames.values().remove(node);
-        usedBytes -= bytes(node);
+        forEachFile(node, FileNode::unlink);
         durableChanges++;
     }
 
-    private static long bytes(Node node) {
-        return node instanceof FileNode file
-                ? file.size
-                : ((Directory) node)
-                        .names.values().stream().mapToLong(SimDisk::bytes).sum();
+    /** Visits a file once for each of its names. */
+    private static void forEachFile(Node node, Consumer<FileNode> visitor) {
+        if (node instanceof FileNode file) {
+            visitor.accept(file);
+        } else {
+            ((Directory) node).names.values().forEach(child -> forEachFile(child, visitor));
+        }
     }
 
     /** The names that lead to a path from the root. */
@@ -363,6 +385,7 @@ public final class SimDisk {
     private static final class Directory implements Node {
         private final TreeMap<String, Node> names = new TreeMap<>();
         private final TreeMap<String, Node> durableNames = new TreeMap<>();
+        private long modified;
 
         @Override
         public void restart() {
@@ -519,6 +542,8 @@ public final class SimDisk {
         private final Content durableContent = new Content();
         private int size;
         private int durableSize;
+        private int links = 1;
+        private long modified;
         private final TreeMap<Integer, Integer> openByProcess = new TreeMap<>();
         private int lockedBy = -1;
 
@@ -555,7 +580,13 @@ public final class SimDisk {
             size = durableSize;
             content.become(durableContent);
             kill();
-            usedBytes += size;
+        }
+
+        /** Notes that one of its names is gone. */
+        void unlink() {
+            if (--links == 0) {
+                usedBytes -= size;
+            }
         }
 
         @Override
@@ -576,6 +607,7 @@ public final class SimDisk {
         }
 
         private void touch(int from, int to) {
+            modified = ++modifications;
             for (int sector = from / SECTOR_BYTES; (long) sector * SECTOR_BYTES < to; sector++) {
                 unsynced.add(new SectorChange(this, sector, content.get(sector)));
             }
@@ -600,6 +632,15 @@ public final class SimDisk {
         public boolean exists(Path path) {
             synchronized (SimDisk.this) {
                 return find(path) != null;
+            }
+        }
+
+        @Override
+        public Attributes attributes(Path path) throws IOException {
+            synchronized (SimDisk.this) {
+                return find(path) instanceof FileNode file
+                        ? new Attributes(Attributes.Kind.FILE, file.size, file, file.modified)
+                        : new Attributes(Attributes.Kind.DIRECTORY, 0, null, directory(path).modified);
             }
         }
 
@@ -664,9 +705,25 @@ public final class SimDisk {
                     throw new FileAlreadyExistsException(to.toString());
                 }
                 if (replaced instanceof FileNode file) {
-                    usedBytes -= file.size;
+                    file.unlink();
                 }
                 change(new NameChange(parent(from), name(from), name(to), node));
+            }
+        }
+
+        /** A file has at most one name in each directory. */
+        @Override
+        public void link(Path existing, Path name) throws IOException {
+            synchronized (SimDisk.this) {
+                fault.before(Operation.LINK, name);
+                if (!(find(existing) instanceof FileNode file)) {
+                    throw new NoSuchFileException(existing.toString());
+                }
+                if (find(name) != null || parent(name).names.containsValue(file)) {
+                    throw new FileAlreadyExistsException(name.toString());
+                }
+                change(new NameChange(parent(name), null, name(name), file));
+                file.links++;
             }
         }
 
@@ -682,7 +739,7 @@ public final class SimDisk {
                     throw new DirectoryNotEmptyException(path.toString());
                 }
                 if (node instanceof FileNode file) {
-                    usedBytes -= file.size;
+                    file.unlink();
                 }
                 change(new NameChange(parent(path), name(path), null, node));
             }
@@ -706,6 +763,7 @@ public final class SimDisk {
 
         private void change(NameChange change) {
             change.apply(change.of().names);
+            change.of().modified = ++modifications;
             unsynced.add(change);
         }
 

@@ -109,7 +109,7 @@ public final class FileSnapshotStore implements SnapshotStore {
     @Override
     public Source open(long ofGroup, EntryId id) throws StorageException {
         requireGroup(ofGroup);
-        Path path = file(id);
+        Path path = directory.resolve(fileName(id));
         try {
             DiskFile file = disk.open(path, Disk.Mode.READ);
             boolean done = false;
@@ -165,7 +165,7 @@ public final class FileSnapshotStore implements SnapshotStore {
         }
         try {
             for (EntryId id : ids.subList(keep, ids.size())) {
-                disk.delete(file(id));
+                disk.delete(directory.resolve(fileName(id)));
             }
             disk.syncDirectory(directory);
         } catch (IOException e) {
@@ -178,20 +178,15 @@ public final class FileSnapshotStore implements SnapshotStore {
         return directory;
     }
 
-    /** The file that a snapshot has, or would have. */
-    public Path file(EntryId id) {
-        return directory.resolve(fileName(id));
-    }
-
     /** The metadata of a snapshot if it is there and sound, or null; a damaged one is added to {@code damaged}. */
     @Nullable
     SnapshotMetadata findSound(EntryId id, List<EntryId> damaged) throws StorageException {
         try {
-            if (!disk.exists(file(id))) {
+            if (!disk.exists(directory.resolve(fileName(id)))) {
                 return null;
             }
         } catch (IOException e) {
-            throw Damage.failed("read", file(id), e);
+            throw Damage.failed("read", directory.resolve(fileName(id)), e);
         }
         try (Source source = open(group, id)) {
             return source.metadata();
@@ -200,13 +195,13 @@ public final class FileSnapshotStore implements SnapshotStore {
             damaged.add(id);
             return null;
         } catch (IOException e) {
-            throw Damage.failed("read", file(id), e);
+            throw Damage.failed("read", directory.resolve(fileName(id)), e);
         }
     }
 
     /** Renames a damaged snapshot, so that nobody trips over it again, and keeps it for whoever wants to know. */
     void setAside(EntryId damaged) throws IOException {
-        Path path = file(damaged);
+        Path path = directory.resolve(fileName(damaged));
         Path aside = directory.resolve(fileName(damaged) + WalLogStore.BROKEN_SUFFIX);
         disk.rename(path, aside);
         disk.syncDirectory(directory);

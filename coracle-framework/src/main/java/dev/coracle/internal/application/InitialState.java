@@ -63,10 +63,22 @@ final class InitialState {
      * @throws StartException if a required reset fails, or the machine was abandoned
      */
     void begin(StateMachine<?, ?> machine, boolean hasSnapshot) throws StartException {
+        requireNotAbandoned();
+        use(machine, hasSnapshot);
+    }
+
+    /** Like {@link #begin}, for a machine that needs no reset and cannot be shared. */
+    void beginAlone() throws StartException {
+        requireNotAbandoned();
+        if (!users.compareAndSet(0, 1)) {
+            throw refused("that member still runs", null);
+        }
+    }
+
+    private void requireNotAbandoned() throws StartException {
         if (abandoned) {
             throw refused("it was hanging when that member closed", null);
         }
-        use(machine, hasSnapshot);
     }
 
     private synchronized void use(StateMachine<?, ?> machine, boolean hasSnapshot) throws StartException {

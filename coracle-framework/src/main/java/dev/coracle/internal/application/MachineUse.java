@@ -1,5 +1,6 @@
 package dev.coracle.internal.application;
 
+import dev.coracle.DiskStateMachine;
 import dev.coracle.EntryInfo;
 import dev.coracle.StartException;
 import dev.coracle.StateMachine;
@@ -13,6 +14,9 @@ public final class MachineUse<C, R extends @Nullable Object> implements StateMac
     private final StateMachine<C, R> delegate;
     private final InitialState initial;
 
+    /** Whether opening resets the machine, so that no initial state is needed. */
+    private final boolean onDisk;
+
     /** Whether this member has changed the machine. Applier thread only. */
     private boolean changed;
 
@@ -21,16 +25,23 @@ public final class MachineUse<C, R extends @Nullable Object> implements StateMac
         this.machine = machine;
         this.delegate = delegate;
         this.initial = InitialStates.ofProcess().of(machine);
+        this.onDisk = machine instanceof DiskStateMachine || delegate instanceof DiskStateMachine;
     }
 
     /** Acquires the machine before the applier runs; see {@link InitialState#begin}. */
     public void begin(boolean hasSnapshot) throws StartException {
-        initial.begin(machine, hasSnapshot);
+        if (onDisk) {
+            initial.beginAlone();
+        } else {
+            initial.begin(machine, hasSnapshot);
+        }
     }
 
     /** Saves the initial state now instead of at the first command. Applier thread only. */
     public void saveInitialState() {
-        initial.save(machine);
+        if (!onDisk) {
+            initial.save(machine);
+        }
     }
 
     /** Releases the machine after {@link #begin}; see {@link InitialState#end}. */
@@ -64,7 +75,7 @@ public final class MachineUse<C, R extends @Nullable Object> implements StateMac
     }
 
     private void beforeChange() {
-        if (!changed) {
+        if (!changed && !onDisk) {
             changed = true;
             initial.beforeChange(machine);
         }

@@ -2,12 +2,13 @@ package dev.coracle.internal.directory;
 
 import dev.coracle.StartException;
 import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.checkpoint.Checkpoints;
+import dev.coracle.internal.checkpoint.FileTree;
 import dev.coracle.internal.settings.Version;
 import dev.coracle.node.Disk;
 import dev.coracle.node.DiskFile;
 import dev.coracle.node.StorageException;
 import java.io.IOException;
-import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
@@ -316,7 +317,8 @@ public final class DataDirectory implements AutoCloseable {
             for (String name : List.of(WAL, OTHER_LOG, SNAPSHOTS)) {
                 // The folders themselves may be links or mount points.
                 if (storage.exists(path.resolve(name))) {
-                    deleteContents(storage, path.resolve(name));
+                    new FileTree(storage, path.resolve(name)).deleteContents();
+                    storage.syncDirectory(path.resolve(name));
                 }
                 if (storage.exists(path.resolve(name + SYNCED_SUFFIX))) {
                     storage.delete(path.resolve(name + SYNCED_SUFFIX));
@@ -326,19 +328,6 @@ public final class DataDirectory implements AutoCloseable {
         } catch (IOException e) {
             throw ClusterFile.ioFailure("delete an unfinished restore in", path, e);
         }
-    }
-
-    private static void deleteContents(Disk disk, Path folder) throws IOException {
-        for (String name : disk.list(folder)) {
-            Path child = folder.resolve(name);
-            try {
-                disk.delete(child);
-            } catch (DirectoryNotEmptyException e) {
-                deleteContents(disk, child);
-                disk.delete(child);
-            }
-        }
-        disk.syncDirectory(folder);
     }
 
     /**
@@ -417,7 +406,7 @@ public final class DataDirectory implements AutoCloseable {
     public synchronized void setAside(long id) throws StorageException {
         String suffix = ".left-" + Long.toUnsignedString(id);
         Disk storage = Objects.requireNonNull(disk, "an in-memory node has no files to set aside");
-        for (String name : List.of(WAL, OTHER_LOG, SNAPSHOTS, StartHistory.NAME, ClusterFile.NAME)) {
+        for (String name : List.of(WAL, OTHER_LOG, SNAPSHOTS, Checkpoints.NAME, StartHistory.NAME, ClusterFile.NAME)) {
             Path from = path.resolve(name);
             try {
                 if (storage.exists(from)) {

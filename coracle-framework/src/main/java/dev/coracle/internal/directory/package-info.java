@@ -1,7 +1,7 @@
 /**
  * A member's data directory and the files in it.
  *
- * <p>May use the API's values and interfaces, and the internal packages up to {@code state} in the order of
+ * <p>May use the API's values and interfaces, and the internal packages up to {@code checkpoint} in the order of
  * ARCHITECTURE.md. Internal: not covered by the API's compatibility promise.
  */
 @NullMarked

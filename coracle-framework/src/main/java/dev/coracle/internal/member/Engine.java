@@ -64,6 +64,7 @@ import dev.coracle.internal.tls.CertificateRoles;
 import dev.coracle.internal.tls.MemberCertificate;
 import dev.coracle.internal.verify.LocalDigest;
 import dev.coracle.internal.verify.Verifier;
+import dev.coracle.internal.version.CheckpointSwitch;
 import dev.coracle.internal.version.MemberVersions;
 import dev.coracle.internal.version.VersionCall;
 import dev.coracle.internal.version.VersionFloor;
@@ -168,12 +169,12 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
         worker = resources.worker;
         timer = resources.timer;
         timing = resources.timing;
-        stores = Stores.open(settings, world, directory);
+        machine = new MachineUse<>(settings.machine, settings.applied);
+        stores = Stores.open(settings, world, directory, machine, lifecycle::fail);
 
         long firstSequence = world.random().nextLong();
         RaftifyFormat raftify = file.dialect() == Dialect.RAFT_RS ? new RaftifyFormat(firstSequence) : null;
         node = new NodeSlot(file.id(), lifecycle);
-        machine = new MachineUse<>(settings.machine, settings.applied);
         replica = newReplica(raftify == null ? NativeFormat.INSTANCE : raftify);
         LongFunction<@Nullable String> hints =
                 id -> raftify == null ? file().peers().get(id) : raftify.addressOf(id);
@@ -222,7 +223,7 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
                 snapshots, stores::openSnapshot, directory::member, world.clock(), resources.backupWorker);
         digest = new LocalDigest(
                 file.id(),
-                machine,
+                replica::pinDigest,
                 replica.pinPermit(),
                 replica::membership,
                 replica.tracker(),
@@ -236,6 +237,7 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
         Function<? super S, String> stateText = settings.snapshotFormatter;
         return new Replica<>(
                 machine,
+                stores.machine(),
                 settings.commands,
                 settings.results,
                 settings.formatter,
@@ -339,6 +341,7 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
         resources.closeAtStop(
                 node.id(),
                 List.of(
+                        stores.ending(),
                         runner::closeAgents,
                         network,
                         runner::closeLog,
@@ -384,6 +387,9 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
                         directory)
                 .start(settings.seedAddresses(), deadlineNanos);
         versions.poll();
+        if (settings.isOnDisk()) {
+            new CheckpointSwitch(node, replica, gate, worker, timing).poll();
+        }
     }
 
     /** Opens the port. Calls may arrive even before this returns. */
@@ -398,7 +404,7 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
                 file.incarnation(),
                 file.dialect(),
                 settings.raftAddress,
-                stores.snapshots(),
+                stores.streams(),
                 settings.maxSnapshotTransfers,
                 settings.snapshotBytesPerSecond,
                 backoff,

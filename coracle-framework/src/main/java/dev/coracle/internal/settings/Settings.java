@@ -1,6 +1,7 @@
 package dev.coracle.internal.settings;
 
 import dev.coracle.Codec;
+import dev.coracle.DiskStateMachine;
 import dev.coracle.EntryFormatter;
 import dev.coracle.LogStoreFactory;
 import dev.coracle.Member;
@@ -160,7 +161,12 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
 
     /** This member's version. */
     public Version version() {
-        return new Version(Version.LEVEL, applicationVersion);
+        return new Version(isOnDisk() ? Version.CHECKPOINTS.level() : Version.LEVEL, applicationVersion);
+    }
+
+    /** Tells whether the machine keeps its state in files. */
+    public boolean isOnDisk() {
+        return applied instanceof DiskStateMachine;
     }
 
     /** Runs the command check, and returns the version that the command needs. */
@@ -197,6 +203,11 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
                     raftAddress,
                     "stands for every address of this machine: set " + name("advertiseAddress")
                             + " to one that the others can use");
+        }
+        if (isOnDisk()) {
+            String rule = "must not be given with a DiskStateMachine, which needs ";
+            require(!inMemory, "inMemory", true, rule + name("dataDirectory"));
+            require(dialect != Dialect.RAFT_RS, "dialect", Dialect.RAFT_RS, rule + "the native dialect");
         }
         require(
                 inMemory || dataDirectory != null,

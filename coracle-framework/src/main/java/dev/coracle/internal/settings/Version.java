@@ -25,6 +25,12 @@ public record Version(int level, int application) {
     /** The level of this code. */
     public static final int LEVEL = 3;
 
+    /**
+     * What checkpoints need. Only a member with a machine on disk states this level. NB: a higher level would cover it, so the
+     * next one must come with another way to tell the two kinds of machine apart.
+     */
+    public static final Version CHECKPOINTS = new Version(4, 0);
+
     /** What a command needs, from the numbers that the application's functions return for it. */
     public static Version needed(int level, int application) {
         if (level < 0 || application < 0) {
@@ -62,8 +68,9 @@ public record Version(int level, int application) {
 
     @Override
     public String toString() {
+        String coracle = "Coracle level " + level + (level == CHECKPOINTS.level ? " (a DiskStateMachine)" : "");
         return application == 0 && level != STATED_LEVEL
-                ? "Coracle level " + level
-                : "application version " + application + (level == STATED_LEVEL ? "" : " at Coracle level " + level);
+                ? coracle
+                : "application version " + application + (level == STATED_LEVEL ? "" : " at " + coracle);
     }
 }

@@ -11,6 +11,7 @@ import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.settings.Version;
 import dev.coracle.node.Failure;
+import dev.coracle.node.StorageException;
 import dev.coracle.raft.Check;
 import dev.coracle.raft.ConfChangeV2;
 import dev.coracle.raft.ConfState;
@@ -19,6 +20,7 @@ import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -61,6 +63,7 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
     private final StateMachine<C, R> machine;
+    private final MachineSnapshots snapshots;
     private final Codec<C> commands;
     private final Function<R, byte[]> encodeResult;
     private final Sessions sessions = new Sessions();
@@ -83,6 +86,7 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
      */
     public Replica(
             StateMachine<C, R> machine,
+            MachineSnapshots snapshots,
             Codec<C> commands,
             Codec<R> results,
             @Nullable EntryFormatter<C> formatter,
@@ -90,6 +94,7 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
             LogFormat format,
             boolean olderMembers) {
         this.machine = machine;
+        this.snapshots = snapshots;
         this.commands = format.commandCodec(commands);
         this.encodeResult = results::encode;
         this.formatter = formatter;
@@ -148,6 +153,11 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
     /** The version that the cluster requires as of the last applied entry. Thread-safe. */
     public Version required() {
         return membership.table().required();
+    }
+
+    @Override
+    public void beginEmpty() throws StorageException {
+        snapshots.beginEmpty();
     }
 
     @Override
@@ -321,8 +331,17 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
 
     @Override
     public PinnedSnapshot snapshot() {
-        SnapshotHead head = new SnapshotHead(membership.table(), sessions.pin(), olderMembers ? null : hash.end());
-        StateMachine.PinnedState state = machine.snapshot();
+        throw Check.unreachable("the node passes the metadata of each snapshot");
+    }
+
+    @Override
+    public PinnedSnapshot snapshot(SnapshotMetadata metadata) {
+        StateMachine.PinnedState state = snapshots.pin(metadata.index(), required());
+        SnapshotHead head = new SnapshotHead(
+                membership.table(),
+                sessions.pin(),
+                olderMembers ? null : hash.end(),
+                state instanceof MachineSnapshots.PinnedFiles);
         if (stateText != null && LOG.isDebugEnabled()) {
             LOG.debug("a snapshot is taken: {}", ApplicationCode.format(stateText));
         }
@@ -331,6 +350,11 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
             public void writeTo(OutputStream out) throws IOException {
                 format.writeHead(head, out);
                 state.writeTo(new NonClosingStream(out));
+            }
+
+            @Override
+            public long copiedBytes() {
+                return state instanceof MachineSnapshots.PinnedFiles files ? files.copiedBytes() : 0;
             }
 
             @Override
@@ -344,6 +368,16 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
         };
     }
 
+    /** Pins what a verification compares; empty if the machine offers nothing. */
+    public Optional<StateMachine.PinnedState> pinDigest() {
+        return snapshots.pinDigest(required());
+    }
+
+    @Override
+    public long snapshotFileBytes() {
+        return snapshots.fileBytes();
+    }
+
     @Override
     public void restore(SnapshotMetadata metadata, InputStream data) throws IOException {
         SnapshotHead head = format.readHead(data, metadata.confState(), membership.table());
@@ -351,7 +385,7 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
                 head.table().matches(metadata.confState()),
                 "the members of the snapshot at %d do not match its configuration",
                 metadata.index());
-        machine.restore(data);
+        snapshots.restore(metadata.index(), head.checkpoint(), data);
         skips.restoredTo(metadata.index());
         sessions.restore(head.sessions());
         HashChain.Point point = head.hash();
@@ -361,5 +395,10 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
             LOG.debug("the snapshot at {} is restored: {}", metadata.index(), ApplicationCode.format(stateText));
         }
         changed(metadata.index(), head.table(), metadata.confState());
+    }
+
+    @Override
+    public void end() {
+        snapshots.end();
     }
 }

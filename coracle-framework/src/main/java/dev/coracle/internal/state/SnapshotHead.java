@@ -11,34 +11,56 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The header before the application's state in a snapshot: magic, version, and the framework's replicated state in
  * length-prefixed sections. Version 1 has only the member table. It is written whenever there is nothing else, so that
- * versions without sessions can read it.
+ * versions without sessions can read it. Version 3 has the sections of version 2, and announces a checkpoint.
  *
  * @param table the member table
  * @param sessions the client sessions
  * @param hash the rolling hash; null if the snapshot has none
+ * @param checkpoint whether a list of files follows, and not a state that the application has written
  */
-public record SnapshotHead(MemberTable table, Sessions.Pinned sessions, HashChain.@Nullable Point hash) {
+public record SnapshotHead(
+        MemberTable table, Sessions.Pinned sessions, HashChain.@Nullable Point hash, boolean checkpoint) {
+    /** The size of the magic and the version. */
+    public static final int PREFIX_BYTES = Long.BYTES + Integer.BYTES;
+
+    /** The number of sections after version 1. */
+    public static final int SECTIONS = 3;
+
     /** "CoraSnap" */
     private static final long MAGIC = 0x43_6f_72_61_53_6e_61_70L;
 
-    /** The newest supported version. */
-    private static final int VERSION = 2;
+    private static final int CHECKPOINT_VERSION = 3;
 
     private static final int MAX_BYTES = 64 << 20;
 
+    /** The header of a state that the application writes. */
+    public SnapshotHead(MemberTable table, Sessions.Pinned sessions, HashChain.@Nullable Point hash) {
+        this(table, sessions, hash, false);
+    }
+
+    /** Tells from the first {@link #PREFIX_BYTES} of a snapshot whether it is a checkpoint. */
+    public static boolean isOfCheckpoint(byte[] prefix) {
+        ByteBuffer in = ByteBuffer.wrap(prefix);
+        return in.getLong() == MAGIC && in.getInt() == CHECKPOINT_VERSION;
+    }
+
     /** A copy with the members of another configuration. */
     public SnapshotHead with(ConfState configuration) {
-        return new SnapshotHead(table.withConfiguration(configuration, Ids.byId()), sessions, hash);
+        return new SnapshotHead(table.withConfiguration(configuration, Ids.byId()), sessions, hash, checkpoint);
     }
 
     /** The version to write: the lowest that can represent this header. */
     public int version() {
-        return sessions.isEmpty() && hash == null ? 1 : VERSION;
+        if (checkpoint) {
+            return CHECKPOINT_VERSION;
+        }
+        return sessions.isEmpty() && hash == null ? 1 : 2;
     }
 
     public void write(OutputStream out) throws IOException {
@@ -73,7 +95,7 @@ public record SnapshotHead(MemberTable table, Sessions.Pinned sessions, HashChai
                     + Long.toHexString(MAGIC) + ": the framework did not write it");
         }
         int version = data.readInt();
-        if (version < 1 || version > VERSION) {
+        if (version < 1 || version > CHECKPOINT_VERSION) {
             throw new IOException("the snapshot's version " + version + " is not known here, update this node");
         }
         String section = "member table";
@@ -83,7 +105,8 @@ public record SnapshotHead(MemberTable table, Sessions.Pinned sessions, HashChai
             Sessions.Pinned sessions = version == 1 ? Sessions.none() : Sessions.decode(readSection(section, data));
             section = "hash";
             byte[] hash = version == 1 ? new byte[0] : readSection(section, data);
-            return new SnapshotHead(table, sessions, hash.length == 0 ? null : point(hash));
+            return new SnapshotHead(
+                    table, sessions, hash.length == 0 ? null : point(hash), version == CHECKPOINT_VERSION);
         } catch (MalformedException e) {
             throw new IOException("the snapshot's " + section + " cannot be read: " + e.getMessage(), e);
         }
@@ -96,12 +119,16 @@ public record SnapshotHead(MemberTable table, Sessions.Pinned sessions, HashChai
         return point;
     }
 
-    private static byte[] readSection(String section, DataInputStream data) throws IOException {
-        int length = data.readInt();
+    public static void requireSectionSize(String section, int length) throws IOException {
         if (length < 0 || length > MAX_BYTES) {
             throw new IOException(
                     "the snapshot's " + section + " of " + length + " bytes must have at most " + MAX_BYTES + " bytes");
         }
+    }
+
+    public static byte[] readSection(String section, InputStream data) throws IOException {
+        int length = new DataInputStream(data).readInt();
+        requireSectionSize(section, length);
         // readNBytes allocates only for bytes that exist; the length is untrusted.
         byte[] bytes = data.readNBytes(length);
         if (bytes.length < length) {

@@ -11,7 +11,7 @@ import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.state.PinPermit;
 import java.util.ConcurrentModificationException;
 import java.util.List;
-import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
@@ -32,7 +32,7 @@ public final class LocalDigest {
     private static final int DEFERRAL_ELECTION_TIMEOUTS = 3;
 
     private final long id;
-    private final StateMachine<?, ?> machine;
+    private final Supplier<Optional<StateMachine.PinnedState>> pins;
     private final PinPermit permit;
     private final Supplier<Membership> membership;
     private final CommandTracker commands;
@@ -50,14 +50,14 @@ public final class LocalDigest {
 
     public LocalDigest(
             long id,
-            StateMachine<?, ?> machine,
+            Supplier<Optional<StateMachine.PinnedState>> pins,
             PinPermit permit,
             Supplier<Membership> membership,
             CommandTracker commands,
             World.Worker worker,
             Timing timing) {
         this.id = id;
-        this.machine = machine;
+        this.pins = pins;
         this.permit = permit;
         this.membership = membership;
         this.commands = commands;
@@ -153,9 +153,8 @@ public final class LocalDigest {
 
         void pin(long index) {
             progress = DigestReply.WRITING;
-            if (!guarded(
-                    "pinning",
-                    () -> pinned.set(Objects.requireNonNull(machine.snapshot(), "snapshot() returned null")))) {
+            if (!guarded("pinning", () -> pins.get().ifPresentOrElse(pinned::set, this::reportNoDigest))
+                    || progress.stage() == DigestReply.Stage.FAILED) {
                 permit.release();
                 return;
             }
@@ -163,6 +162,10 @@ public final class LocalDigest {
             int rank = members.indexOf(id);
             worker.schedule(
                     () -> write(index, members), rank <= 0 ? 0 : timing.electionNanos() / members.size() * rank);
+        }
+
+        private void reportNoDigest() {
+            progress = DigestReply.failed("its DiskStateMachine does not implement digest()");
         }
 
         private void write(long index, List<Long> members) {

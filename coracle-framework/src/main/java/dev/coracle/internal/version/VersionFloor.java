@@ -62,7 +62,7 @@ public final class VersionFloor implements NewcomerCheck {
                     StartException.Kind.CONTRADICTION,
                     (settings.applicationVersion < floor.application()
                                     ? settings.name("applicationVersion") + ": " + settings.applicationVersion
-                                    : "Coracle level " + Version.LEVEL)
+                                    : "Coracle level " + settings.version().level())
                             + " is too old for " + directory.path() + ": the cluster requires " + floor
                             + ", whose commands may be in its log. Start that version or a newer one");
         }

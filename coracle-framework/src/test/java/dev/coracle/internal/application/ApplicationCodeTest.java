@@ -28,6 +28,7 @@ import dev.coracle.codec.raftify.ProposeArgs;
 import dev.coracle.internal.base.Logging;
 import dev.coracle.internal.member.Engines;
 import dev.coracle.internal.state.Envelope;
+import dev.coracle.internal.state.MachineSnapshots;
 import dev.coracle.internal.state.NativeFormat;
 import dev.coracle.internal.state.Replica;
 import dev.coracle.internal.state.Sessions;
@@ -223,7 +224,15 @@ class ApplicationCodeTest {
                         return large;
                     },
                     bytes -> "");
-            replicas.add(new Replica<>(new Echo(), Codec.utf8(), results, null, null, NativeFormat.INSTANCE, false));
+            replicas.add(new Replica<>(
+                    new Echo(),
+                    MachineSnapshots.ofStreams(new Echo()),
+                    Codec.utf8(),
+                    results,
+                    null,
+                    null,
+                    NativeFormat.INSTANCE,
+                    false));
         }
         long fitting = Sessions.MAX_BYTES / (large.length + 2 * Sessions.OVERHEAD_BYTES);
         for (long i = 1; i <= fitting + 2; i++) {

@@ -150,8 +150,15 @@ class HashChainTest {
         List<Point> ends = new ArrayList<>();
         ConfState before = ConfState.ofVoters(1L);
         for (int kind = 0; kind < 4; kind++) {
-            Replica<String, Long> replica =
-                    new Replica<>(new Journal(), Codec.utf8(), Codec.int64(), null, null, NativeFormat.INSTANCE, false);
+            Replica<String, Long> replica = new Replica<>(
+                    new Journal(),
+                    MachineSnapshots.ofStreams(new Journal()),
+                    Codec.utf8(),
+                    Codec.int64(),
+                    null,
+                    null,
+                    NativeFormat.INSTANCE,
+                    false);
             replica.configurationChanged(1, ConfChangeV2.of(new ConfChangeSingle(ConfChangeType.ADD_NODE, 1)), before);
             ends.add(replica.hash().end());
             long other = kind == 0 ? 2 : 3;

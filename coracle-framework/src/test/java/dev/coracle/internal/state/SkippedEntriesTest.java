@@ -18,8 +18,15 @@ class SkippedEntriesTest {
     private static final byte[] UNDECODABLE = Envelope.wrap(new byte[] {(byte) 0xff});
 
     private static Replica<String, Long> skipping(long... indexes) throws StartException {
-        Replica<String, Long> replica =
-                new Replica<>(new Journal(), Codec.utf8(), Codec.int64(), null, null, NativeFormat.INSTANCE, false);
+        Replica<String, Long> replica = new Replica<>(
+                new Journal(),
+                MachineSnapshots.ofStreams(new Journal()),
+                Codec.utf8(),
+                Codec.int64(),
+                null,
+                null,
+                NativeFormat.INSTANCE,
+                false);
         for (long index : indexes) {
             replica.skips().add("skipEntry", new EntryName(7, index), 7);
         }

@@ -27,12 +27,19 @@ class SnapshotVersionTest {
 
     private static Replica<String, Long> replica(boolean olderMembers) {
         return new Replica<>(
-                new Journal(), Codec.utf8(), Codec.int64(), null, null, NativeFormat.INSTANCE, olderMembers);
+                new Journal(),
+                MachineSnapshots.ofStreams(new Journal()),
+                Codec.utf8(),
+                Codec.int64(),
+                null,
+                null,
+                NativeFormat.INSTANCE,
+                olderMembers);
     }
 
     private static byte[] snapshot(Replica<String, Long> replica) throws IOException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
-        try (dev.coracle.node.StateMachine.PinnedSnapshot pinned = replica.snapshot()) {
+        try (dev.coracle.node.StateMachine.PinnedSnapshot pinned = replica.snapshot(SnapshotMetadata.EMPTY)) {
             pinned.writeTo(out);
         }
         return out.toByteArray();

@@ -205,7 +205,7 @@ final class HarnessBugs {
                     SAME,
                     "internal/state/Replica.java",
                     "format.writeHead(head, out);",
-                    "format.writeHead(new SnapshotHead(membership.table(), head.sessions(), head.hash()), out);"),
+                    "format.writeHead(new SnapshotHead(membership.table(), head.sessions(), head.hash(), head.checkpoint()), out);"),
             new Mutant(
                     "a snapshot's members are not restored",
                     SAME,

@@ -1,0 +1,55 @@
+package dev.coracle.internal.checkpoint;
+
+import dev.coracle.node.Disk;
+import dev.coracle.node.StorageException;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/** A checkpoint's directory, and the list to which its files must correspond. */
+record Checkpoint(FileTree tree, FileList list) {
+    static final String WRONG_CHECKSUM = "does not match its checksum";
+
+    /** A file is not as it is listed. */
+    static final class DamagedException extends StorageException {
+        private static final long serialVersionUID = 1L;
+
+        private DamagedException(String message) {
+            super(message);
+        }
+    }
+
+    /**
+     * Checks that all files are there, with their sizes.
+     *
+     * @param readAll whether to verify every checksum, and not only those of files that may have been modified
+     */
+    void check(boolean readAll) throws IOException, DamagedException {
+        for (FileList.File file : list.files()) {
+            String fault = faultOf(file, readAll);
+            if (fault != null) {
+                throw damaged(file, fault);
+            }
+        }
+    }
+
+    /** What is wrong with a file; null if nothing is. Unless asked to, reads only a file that is newer than the directory. */
+    @Nullable
+    String faultOf(FileList.File file, boolean read) throws IOException {
+        Disk.Attributes found = tree.find(file.name());
+        if (found == null || found.kind() != Disk.Attributes.Kind.FILE) {
+            return "is missing";
+        }
+        if (found.size() != file.size()) {
+            return "has " + found.size() + " bytes instead of " + file.size();
+        }
+        boolean suspect =
+                read || found.modified() >= tree.disk().attributes(tree.root()).modified();
+        return suspect && !file.equals(tree.read(file.name(), (piece, position) -> {})) ? WRONG_CHECKSUM : null;
+    }
+
+    DamagedException damaged(FileList.File file, String fault) {
+        return new DamagedException("the checkpoint's file " + tree.path(file.name()) + " " + fault
+                + ". Restore the file, or remove this member from the cluster and let it join again with an empty"
+                + " directory");
+    }
+}

@@ -1,0 +1,156 @@
+package dev.coracle.internal.checkpoint;
+
+import dev.coracle.node.SnapshotStore;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.EntryId;
+import dev.coracle.raft.SnapshotMetadata;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.SequenceInputStream;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The snapshots of a data directory that may hold checkpoints, in one of two forms. For transfers and backups a snapshot is one
+ * stream: the {@link Manifest}, then the bytes of the files. For the member's own node it is only the manifest, since its
+ * {@link DiskMachine} uses the files where they are. Other kinds of snapshot pass unchanged.
+ */
+public final class CheckpointStore implements SnapshotStore {
+    /** Hears of a file that proves to be damaged while it is streamed. */
+    interface DamageListener {
+        void onDamage(Checkpoint checkpoint, FileList.File file, StorageException damage) throws IOException;
+    }
+
+    private final Checkpoints checkpoints;
+    private final SnapshotStore snapshots;
+
+    /** Whether the streams include the files. */
+    private final boolean whole;
+
+    private final DamageListener listener;
+
+    private CheckpointStore(Checkpoints checkpoints, boolean whole, DamageListener listener) {
+        this.checkpoints = checkpoints;
+        this.snapshots = checkpoints.snapshots();
+        this.whole = whole;
+        this.listener = listener;
+    }
+
+    /** The manifests alone. */
+    public static SnapshotStore forNode(Checkpoints checkpoints) {
+        return new CheckpointStore(checkpoints, false, (checkpoint, file, damage) -> {});
+    }
+
+    /** Whole streams, for a member that does not run. */
+    public static SnapshotStore forStreams(Checkpoints checkpoints) {
+        return new CheckpointStore(checkpoints, true, (checkpoint, file, damage) -> {});
+    }
+
+    /** Whole streams, for the member that runs a machine. */
+    public static SnapshotStore forStreams(Checkpoints checkpoints, DiskMachine machine) {
+        return new CheckpointStore(checkpoints, true, machine::onDamage);
+    }
+
+    @Override
+    public Sink create(long group, SnapshotMetadata metadata) throws StorageException {
+        Sink snap = snapshots.create(group, metadata);
+        return whole ? new CheckpointSink(snap, checkpoints.hold(metadata.index())) : snap;
+    }
+
+    /** {@inheritDoc} Checks the names and sizes of a checkpoint's files; their checksums are verified as they are read. */
+    @Override
+    public Source open(long group, EntryId id) throws StorageException {
+        Checkpoints.Hold hold = checkpoints.hold(id.index());
+        Source snap = null;
+        boolean held = false;
+        try {
+            snap = snapshots.open(group, id);
+            Manifest manifest = Manifest.read(snap.data());
+            Checkpoint checkpoint = checkpoints.namedBy(snap, manifest);
+            if (checkpoint == null) {
+                Source plain = snap;
+                snap = null;
+                return plain;
+            }
+            checkpoint.check(false);
+            held = true;
+            return new CheckpointSource(snap.metadata(), manifest, checkpoint, hold);
+        } catch (IOException e) {
+            throw new StorageException(
+                    "the snapshot at index " + id.index() + " cannot be read: " + e
+                            + ". See what the system says about the disk and the permissions, or let this member join"
+                            + " again",
+                    e);
+        } finally {
+            closeQuietly(snap);
+            if (!held) {
+                hold.close();
+            }
+        }
+    }
+
+    private static void closeQuietly(@Nullable AutoCloseable reader) {
+        try {
+            if (reader != null) {
+                reader.close();
+            }
+        } catch (Exception e) {
+            // Nothing was written.
+        }
+    }
+
+    @Override
+    public List<EntryId> list(long group) throws StorageException {
+        return snapshots.list(group);
+    }
+
+    @Override
+    public void purge(long group, EntryId newest, int keep) throws StorageException {
+        snapshots.purge(group, newest, keep);
+        checkpoints.sweep();
+    }
+
+    private final class CheckpointSource implements Source {
+        private final SnapshotMetadata metadata;
+        private final Manifest manifest;
+        private final Checkpoint checkpoint;
+        private final Checkpoints.Hold hold;
+        private volatile @Nullable Packer packer;
+
+        CheckpointSource(SnapshotMetadata metadata, Manifest manifest, Checkpoint checkpoint, Checkpoints.Hold hold) {
+            this.metadata = metadata;
+            this.manifest = manifest;
+            this.checkpoint = checkpoint;
+            this.hold = hold;
+        }
+
+        @Override
+        public SnapshotMetadata metadata() {
+            return metadata;
+        }
+
+        @Override
+        public long size() {
+            return manifest.size() + (whole ? checkpoint.list().totalBytes() : 0);
+        }
+
+        @Override
+        public InputStream data() {
+            InputStream head = new ByteArrayInputStream(manifest.bytes());
+            if (!whole) {
+                return head;
+            }
+            closeQuietly(packer);
+            Packer files = new Packer(checkpoint, listener);
+            packer = files;
+            return new SequenceInputStream(head, files);
+        }
+
+        @Override
+        public void close() {
+            closeQuietly(packer);
+            hold.close();
+        }
+    }
+}

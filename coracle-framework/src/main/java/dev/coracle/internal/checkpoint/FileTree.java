@@ -1,0 +1,111 @@
+package dev.coracle.internal.checkpoint;
+
+import dev.coracle.node.Disk;
+import dev.coracle.node.DiskFile;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.DirectoryNotEmptyException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/** A directory with all that is below it. Files are named by their path from there, with {@code /} as the separator. */
+public record FileTree(Disk disk, Path root) {
+    private static final int BUFFER_BYTES = 256 << 10;
+
+    /** Receives the pieces of a file in order. */
+    interface PieceSink {
+        void accept(ByteBuffer piece, long position) throws IOException;
+    }
+
+    Path path(String name) {
+        return root.resolve(name);
+    }
+
+    FileTree child(String name) {
+        return new FileTree(disk, path(name));
+    }
+
+    /** Null if there is no such file. */
+    Disk.@Nullable Attributes find(String name) throws IOException {
+        try {
+            return disk.attributes(path(name));
+        } catch (NoSuchFileException e) {
+            return null;
+        }
+    }
+
+    /** Tells whether a name leads to a given file. */
+    boolean has(String name, Disk.@Nullable Attributes file) throws IOException {
+        Disk.Attributes found = find(name);
+        return found != null && file != null && found.isSameFile(file);
+    }
+
+    /** All files, by name. */
+    SortedMap<String, Disk.Attributes> files() throws IOException {
+        SortedMap<String, Disk.Attributes> files = new TreeMap<>();
+        for (String name : disk.list(root)) {
+            Disk.Attributes found = disk.attributes(path(name));
+            switch (found.kind()) {
+                case FILE -> files.put(name, found);
+                case DIRECTORY -> child(name).files().forEach((below, file) -> files.put(name + "/" + below, file));
+                case OTHER -> throw new IOException(path(name) + " must be a regular file or a directory");
+            }
+        }
+        return files;
+    }
+
+    void createDirectories(FileList list) throws IOException {
+        disk.createDirectories(root);
+        for (String directory : list.directories()) {
+            disk.createDirectories(path(directory));
+        }
+    }
+
+    void syncDirectories(FileList list) throws IOException {
+        for (String directory : list.directories()) {
+            disk.syncDirectory(path(directory));
+        }
+        disk.syncDirectory(root);
+    }
+
+    void sync(String name) throws IOException {
+        try (DiskFile file = disk.open(path(name), Disk.Mode.READ)) {
+            file.sync();
+        }
+    }
+
+    /** Reads a file to its end, and describes it. */
+    FileList.File read(String name, PieceSink sink) throws IOException {
+        try (DiskFile file = disk.open(path(name), Disk.Mode.READ)) {
+            ByteBuffer buffer = ByteBuffer.allocate((int) Math.min(BUFFER_BYTES, file.size() + 1));
+            CRC32C checksum = new CRC32C();
+            long position = 0;
+            for (int count = file.read(buffer, 0); count > 0; count = file.read(buffer.clear(), position)) {
+                checksum.update(buffer.array(), 0, count);
+                sink.accept(buffer.flip(), position);
+                position += count;
+            }
+            return new FileList.File(name, position, (int) checksum.getValue());
+        }
+    }
+
+    /** Deletes all but the root, which may be a link or a mount point. Follows no other link, and syncs nothing. */
+    public void deleteContents() throws IOException {
+        for (String name : disk.list(root)) {
+            child(name).delete();
+        }
+    }
+
+    void delete() throws IOException {
+        try {
+            disk.delete(root);
+        } catch (DirectoryNotEmptyException e) {
+            deleteContents();
+            disk.delete(root);
+        }
+    }
+}

@@ -1,0 +1,98 @@
+package dev.coracle.internal.checkpoint;
+
+import dev.coracle.node.Disk;
+import dev.coracle.node.DiskFile;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.util.Iterator;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/** Reads a checkpoint's files as one stream. The last bytes of a damaged file are never returned. */
+final class Packer extends InputStream {
+    private final Checkpoint checkpoint;
+    private final CheckpointStore.DamageListener listener;
+    private final Iterator<FileList.File> remaining;
+    private final CRC32C checksum = new CRC32C();
+
+    /** The file that is being read. */
+    private @Nullable Reading reading;
+
+    private long position;
+    private boolean closed;
+
+    private record Reading(FileList.File listed, DiskFile file) {}
+
+    Packer(Checkpoint checkpoint, CheckpointStore.DamageListener listener) {
+        this.checkpoint = checkpoint;
+        this.listener = listener;
+        remaining = checkpoint.list().files().stream()
+                .filter(file -> file.size() > 0)
+                .iterator();
+    }
+
+    @Override
+    public int read() throws IOException {
+        byte[] one = new byte[1];
+        return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+    }
+
+    @Override
+    public synchronized int read(byte[] target, int offset, int length) throws IOException {
+        if (closed) {
+            throw new IOException("the snapshot was closed, or reading it has failed");
+        }
+        if (reading == null && !remaining.hasNext()) {
+            return length == 0 ? 0 : -1;
+        }
+        try {
+            return read(reading == null ? openNext() : reading, ByteBuffer.wrap(target, offset, length));
+        } catch (IOException e) {
+            close();
+            throw e;
+        }
+    }
+
+    private Reading openNext() throws IOException {
+        FileList.File next = remaining.next();
+        FileTree tree = checkpoint.tree();
+        reading = new Reading(next, tree.disk().open(tree.path(next.name()), Disk.Mode.READ));
+        position = 0;
+        checksum.reset();
+        return reading;
+    }
+
+    private int read(Reading from, ByteBuffer target) throws IOException {
+        FileList.File listed = from.listed();
+        ByteBuffer piece =
+                target.slice(target.position(), (int) Math.min(target.remaining(), listed.size() - position));
+        int count = from.file().read(piece, position);
+        checksum.update(piece.flip());
+        position += count;
+        boolean complete = position == listed.size();
+        if (count < piece.capacity() || (complete && (int) checksum.getValue() != listed.checksum())) {
+            Checkpoint.DamagedException damage = checkpoint.damaged(listed, Checkpoint.WRONG_CHECKSUM);
+            listener.onDamage(checkpoint, listed, damage);
+            throw new IOException(damage.getMessage(), damage);
+        }
+        if (complete) {
+            closeFile();
+        }
+        return count;
+    }
+
+    private void closeFile() throws IOException {
+        Reading last = reading;
+        reading = null;
+        if (last != null) {
+            last.file().close();
+        }
+    }
+
+    @Override
+    public synchronized void close() throws IOException {
+        closed = true;
+        closeFile();
+    }
+}

@@ -1,0 +1,146 @@
+package dev.coracle.internal.checkpoint;
+
+import dev.coracle.DiskStateMachine;
+import dev.coracle.internal.application.ApplicationCode;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.state.MachineSnapshots;
+import dev.coracle.node.Disk;
+import dev.coracle.node.StorageException;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A checkpoint on its way into a snapshot. The applier lets the machine create it. The snapshot writer then checksums and syncs
+ * the files that the previous checkpoint does not have, publishes the directory, and writes the list.
+ */
+final class PinnedCheckpoint implements MachineSnapshots.PinnedFiles {
+    private final Checkpoints checkpoints;
+    private final Checkpoints.Hold hold;
+    private final FileTree working;
+    private final Consumer<StorageException> stop;
+    private final LongConsumer onPublished;
+
+    /** Null if {@link #take} has failed, for the reason in {@link #failure}. */
+    private @Nullable Taken taken;
+
+    private @Nullable IOException failure;
+    private long copiedBytes;
+
+    /** @param files as they were before the next command was applied */
+    private record Taken(FileTree tree, SortedMap<String, Disk.Attributes> files) {}
+
+    /** @param onPublished gets the size of all files */
+    PinnedCheckpoint(
+            Checkpoints checkpoints,
+            long index,
+            FileTree working,
+            Consumer<StorageException> stop,
+            LongConsumer onPublished) {
+        this.checkpoints = checkpoints;
+        this.hold = checkpoints.hold(index);
+        this.working = working;
+        this.stop = stop;
+        this.onPublished = onPublished;
+    }
+
+    /** Called on the applier. A failure is reported by {@link #writeTo}. */
+    void take(DiskStateMachine<?, ?> machine) {
+        try {
+            FileTree tree = hold.newTemporary();
+            machine.checkpoint(tree.root());
+            if (!tree.disk().exists(tree.root())) {
+                throw new IOException("checkpoint(target) must create the directory " + tree.root());
+            }
+            SortedMap<String, Disk.Attributes> files = tree.files();
+            for (Map.Entry<String, Disk.Attributes> file : files.entrySet()) {
+                copiedBytes += working.has(file.getKey(), file.getValue())
+                        ? 0
+                        : file.getValue().size();
+            }
+            taken = new Taken(tree, files);
+        } catch (Exception e) {
+            failure = new IOException(
+                    "the state machine's checkpoint failed: " + ApplicationCode.describe(e)
+                            + ". The log keeps all commands until a later one succeeds",
+                    e);
+        }
+    }
+
+    @Override
+    public void writeTo(OutputStream out) throws IOException {
+        if (taken == null) {
+            throw Objects.requireNonNull(failure);
+        }
+        Map<String, FileList.File> unchanged = unchangedFiles(taken);
+        List<FileList.File> files = new ArrayList<>();
+        for (String name : taken.files().keySet()) {
+            FileList.File known = unchanged.get(name);
+            files.add(known == null ? seal(taken, name) : known);
+        }
+        FileList list;
+        try {
+            list = new FileList(files);
+        } catch (MalformedException e) {
+            throw new IOException("the state machine's checkpoint is refused: " + e.getMessage(), e);
+        }
+        list.write(out);
+        hold.publish(taken.tree(), list);
+        onPublished.accept(list.totalBytes());
+    }
+
+    /** The files that are shared with the previous checkpoint. Names do not tell: an engine may give them again. */
+    private Map<String, FileList.File> unchangedFiles(Taken next) throws IOException {
+        Map<String, FileList.File> unchanged = new HashMap<>();
+        Checkpoint previous = checkpoints.newest();
+        if (previous != null) {
+            for (FileList.File file : previous.list().files()) {
+                Disk.Attributes found = previous.tree().find(file.name());
+                boolean shared = next.tree().has(file.name(), found);
+                if ((shared || working.has(file.name(), found)) && previous.faultOf(file, false) != null) {
+                    throw stopForChange(previous.tree(), file.name());
+                }
+                if (shared) {
+                    unchanged.put(file.name(), file);
+                }
+            }
+        }
+        return unchanged;
+    }
+
+    private FileList.File seal(Taken next, String name) throws IOException {
+        FileList.File file = next.tree().read(name, (piece, position) -> checkpoints.requireOpen());
+        next.tree().sync(name);
+        if (!Objects.equals(next.tree().find(name), next.files().get(name))) {
+            throw stopForChange(next.tree(), name);
+        }
+        return file;
+    }
+
+    private IOException stopForChange(FileTree checkpoint, String name) {
+        StorageException reason = new StorageException("the checkpoint's file " + checkpoint.path(name)
+                + " was modified. If the state machine writes to it, checkpoint must copy it and neverChanges must be"
+                + " false for it. If this member does not start again, remove it from the cluster and let it join with"
+                + " an empty directory");
+        stop.accept(reason);
+        return new IOException(reason.getMessage(), reason);
+    }
+
+    @Override
+    public long copiedBytes() {
+        return copiedBytes;
+    }
+
+    @Override
+    public void close() {
+        hold.close();
+    }
+}

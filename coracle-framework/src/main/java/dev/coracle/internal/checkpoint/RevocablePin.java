@@ -1,0 +1,55 @@
+package dev.coracle.internal.checkpoint;
+
+import dev.coracle.StateMachine;
+import java.io.FilterOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+
+/** A pinned state that may use native handles of its machine, and so must have ended before the machine is closed. */
+final class RevocablePin implements StateMachine.PinnedState {
+    private final StateMachine.PinnedState state;
+    private volatile boolean revoked;
+
+    /** Guarded by this, which is held while the state is used. */
+    private boolean closed;
+
+    RevocablePin(StateMachine.PinnedState state) {
+        this.state = state;
+    }
+
+    @Override
+    public synchronized void writeTo(OutputStream target) throws IOException {
+        requireValid();
+        state.writeTo(new FilterOutputStream(target) {
+            @Override
+            public void write(int value) throws IOException {
+                requireValid();
+                out.write(value);
+            }
+
+            @Override
+            public void write(byte[] bytes, int offset, int length) throws IOException {
+                requireValid();
+                out.write(bytes, offset, length);
+            }
+        });
+    }
+
+    private void requireValid() throws IOException {
+        if (revoked) {
+            throw new IOException("the state machine was closed, for a stop or for a leader's snapshot");
+        }
+    }
+
+    /** Fails a write in progress, waits for its end, and closes the state. */
+    @Override
+    public void close() {
+        revoked = true;
+        synchronized (this) {
+            if (!closed) {
+                closed = true;
+                state.close();
+            }
+        }
+    }
+}

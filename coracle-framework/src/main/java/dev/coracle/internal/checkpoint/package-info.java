@@ -1,0 +1,10 @@
+/**
+ * The snapshots of state machines on disk: their files, and the streams in which they travel.
+ *
+ * <p>May use the API's values and interfaces, and the internal packages up to {@code state} in the order of
+ * ARCHITECTURE.md. Internal: not covered by the API's compatibility promise.
+ */
+@NullMarked
+package dev.coracle.internal.checkpoint;
+
+import org.jspecify.annotations.NullMarked;
