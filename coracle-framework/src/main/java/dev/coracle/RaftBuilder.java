@@ -268,8 +268,8 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
 
     /**
      * After how many entries a snapshot is taken. Greater than 0. A value that is set counts exactly. The default is 50,000,
-     * but once a snapshot takes more than 4 MiB, it also waits until the log has grown by half as much: a state that grows
-     * would be written again and again otherwise.
+     * or 250,000 for a {@link DiskStateMachine}. Once a snapshot writes more than 4 MiB, the default also waits until the log
+     * has grown by half as much: a state that grows would be written again and again otherwise.
      */
     public RaftBuilder<C, R, S> snapshotEntries(long value) {
         settings.require(value > 0, "snapshotEntries", value, "must be greater than 0");
@@ -345,10 +345,16 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
         return this;
     }
 
-    /** How many entries before a snapshot are kept for members that are a little behind. Not negative, default 5,000. */
+    /**
+     * How many entries before a snapshot are kept for members that are a little behind, within {@link #snapshotBytes}. Not
+     * negative; the default is 5,000, and no limit for a {@link DiskStateMachine}. While its disk has room, a leader also keeps
+     * what follows a snapshot until the receiver has caught up and, for a {@code DiskStateMachine}, what any member lacks, up
+     * to the size of the state.
+     */
     public RaftBuilder<C, R, S> catchUpEntries(int value) {
         settings.require(value >= 0, "catchUpEntries", value, "must not be negative");
         settings.catchUpEntries = value;
+        settings.catchUpEntriesGiven = true;
         return this;
     }
 

@@ -9,8 +9,8 @@ import java.util.concurrent.atomic.AtomicLong;
  * get a snapshot, shall not need another one. The loop's.
  */
 final class Compaction {
-    /** How many times {@link NodeConfig#snapshotBytes} of log are kept for followers that are sent a snapshot. */
-    private static final int RECEIVERS_FACTOR = 8;
+    /** How many times {@link NodeConfig#snapshotBytes} of log are kept for a receiver that has stalled. */
+    private static final int STALLED_FACTOR = 8;
 
     private final NodeConfig config;
     private final RawNode raw;
@@ -19,14 +19,19 @@ final class Compaction {
     private final Ticks ticks;
     private final AtomicLong releasable;
     private final Runnable wakeStorage;
+    private final SnapshotReceivers receivers;
 
-    /** Set when a snapshot has made entries superfluous, which are not released yet. */
-    private boolean released;
+    /** Whether the log has a snapshot that {@link #compact} has not seen yet. */
+    private boolean advanced;
 
-    /** Who needs some of those all the same; asked once a tick. */
-    private final SnapshotReceivers receivers = new SnapshotReceivers();
+    /** Whether superfluous entries are still needed, and when that was last checked. */
+    private boolean holding;
 
-    private long askedReceiversAt = -1;
+    private long checkedAtTick;
+    private long checkedLastIndex;
+
+    /** The size of the last snapshot that was taken here. No entry precedes one that was recovered or received. */
+    private long stateBytes;
 
     Compaction(NodeConfig config, RawNode raw, StoredLog log, LogStore store, Ticks ticks, Loop.Channels channels) {
         this.config = config;
@@ -36,11 +41,13 @@ final class Compaction {
         this.ticks = ticks;
         this.releasable = channels.releasable();
         this.wakeStorage = channels.wakeStorage();
+        this.receivers = new SnapshotReceivers(config, ticks);
     }
 
-    /** Notes that the log has a newer snapshot. */
-    void snapshotAdvanced() {
-        released = true;
+    /** Notes that the log has a newer snapshot, and its size. */
+    void snapshotAdvanced(long bytes) {
+        advanced = true;
+        stateBytes = bytes;
     }
 
     /** Notes that a follower is sent a snapshot. */
@@ -59,28 +66,53 @@ final class Compaction {
 
     /** Releases what nobody needs of the entries that are superfluous. */
     void compact() {
-        if (!released || ticks.now() == askedReceiversAt) {
+        // Only a log that grows can use up the room quickly.
+        int pauseTicks = log.lastIndex() == checkedLastIndex ? config.electionTicks : 1;
+        if (!advanced && (!holding || ticks.now() - checkedAtTick < pauseTicks)) {
             return;
         }
-        long newest = log.snapshotMetadata().index();
-        long low = Math.max(log.firstIndex(), newest + 1 - config.catchUpEntries);
-        long first = low > newest ? low : store.lowestWithin(config.group, low, newest + 1, config.snapshotBytes);
+        long end = log.snapshotMetadata().index() + 1;
+        long low = Math.max(log.firstIndex(), end - config.catchUpEntries);
+        long first = low >= end ? low : store.lowestWithin(config.group, low, end, config.snapshotBytes);
+        Status status = raw.status();
+        // Reaching the last snapshot is not enough: the next one may be about to leave the receiver behind again.
+        receivers.update(status, advanced ? first : Long.MAX_VALUE);
         long kept = first;
-        askedReceiversAt = -1;
-        if (!receivers.isEmpty()) {
-            long needed = receivers.firstNeeded(raw.status(), log.firstIndex(), first);
-            if (needed < first) {
-                askedReceiversAt = ticks.now();
-                long most = Math.min(config.snapshotBytes, Long.MAX_VALUE / RECEIVERS_FACTOR) * RECEIVERS_FACTOR;
-                kept = Math.min(first, store.lowestWithin(config.group, needed, newest + 1, most));
-            }
+        for (Status.PeerProgress peer : status.progress()) {
+            kept = keepFor(peer, kept, end);
         }
+        // What is being read stays, too.
         long upTo = log.compact(kept - 1);
-        // What is being read, or needed, stays; then the rest has its turn.
-        released = upTo < first - 1;
+        advanced = false;
+        holding = upTo < first - 1;
+        checkedAtTick = ticks.now();
+        checkedLastIndex = log.lastIndex();
         if (upTo > releasable.get()) {
             releasable.set(upTo);
             wakeStorage.run();
         }
+    }
+
+    /** Lowers {@code kept} to what a member lacks, unless the entries from there up to {@code end} take too much. */
+    private long keepFor(Status.PeerProgress peer, long kept, long end) {
+        long bytes = config.checkpoints ? stateBytes : 0;
+        long mayLack = peer.match() + 1;
+        // A member that has not answered this leader may also lack entries before the one at which it is probed.
+        long lacks = peer.match() == 0 ? peer.next() : mayLack;
+        SnapshotReceivers.Receiver receiver = receivers.get(peer.id());
+        if (receiver != null) {
+            long stalledBytes = Math.min(config.snapshotBytes, Long.MAX_VALUE / STALLED_FACTOR) * STALLED_FACTOR;
+            bytes = receiver.stalled ? Math.max(bytes, stalledBytes) : Long.MAX_VALUE;
+            mayLack = receiver.needed;
+            lacks = receiver.needed;
+        }
+        // No more than remains spare, which is half of what would be spare without these entries.
+        bytes = Math.min(bytes, store.spareBytes());
+        long low = Math.max(mayLack, log.firstIndex());
+        if (bytes <= 0 || low >= kept || low > lacks) {
+            return kept;
+        }
+        long lowest = store.lowestWithin(config.group, low, end, bytes);
+        return lowest <= lacks ? Math.min(kept, lowest) : kept;
     }
 }

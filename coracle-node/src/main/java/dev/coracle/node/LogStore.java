@@ -118,6 +118,14 @@ public interface LogStore extends AutoCloseable {
     boolean hasSpace();
 
     /**
+     * About how many more bytes the log may take before {@link #hasSpace} turns false; not positive if it is false. A leader
+     * limits by this what it keeps for members that are behind. May be called by any thread, and must not block.
+     */
+    default long spareBytes() {
+        return hasSpace() ? usableBytes() : 0;
+    }
+
+    /**
      * The last measured {@linkplain Disk#usableSpace free space} on the log's disk, for monitoring; {@link Long#MAX_VALUE} if
      * it is unknown. May be called by any thread, and must not block.
      */

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import org.jctools.queues.atomic.SpscAtomicArrayQueue;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -76,6 +77,7 @@ final class Loop extends NodeAgent {
     private final ApplierQueue applier;
     private final SnapshotCycle snapshots;
     private final BooleanSupplier reserveSnapshot;
+    private final LongSupplier snapshotFileBytes;
     private final Compaction compaction;
 
     private final RequestQueue requests;
@@ -123,6 +125,7 @@ final class Loop extends NodeAgent {
             Channels channels,
             ApplierActivity activity,
             BooleanSupplier reserveSnapshot,
+            LongSupplier snapshotFileBytes,
             Lifecycle lifecycle) {
         super("loop", lifecycle);
         HardState hardState = log.recoveredState();
@@ -152,6 +155,7 @@ final class Loop extends NodeAgent {
         this.applier = new ApplierQueue(channels);
         this.snapshots = new SnapshotCycle(config, recovered);
         this.reserveSnapshot = reserveSnapshot;
+        this.snapshotFileBytes = snapshotFileBytes;
         this.compaction = new Compaction(config, raw, log, store, ticks, channels);
 
         this.requests = requests;
@@ -277,7 +281,8 @@ final class Loop extends NodeAgent {
     private void onRecorded(SnapshotMetadata snapshot) {
         // Still newer than what the log begins with, unless a leader's was written between the two.
         if (log.advanceSnapshot(snapshot)) {
-            compaction.snapshotAdvanced();
+            // Not the sum: both count the files that were copied.
+            compaction.snapshotAdvanced(Math.max(snapshots.writtenBytes(), snapshotFileBytes.getAsLong()));
         }
         purge(snapshot);
         endSnapshot(null, snapshot);

@@ -240,7 +240,12 @@ public final class MemoryLogStore implements LogStore {
     /** {@inheritDoc} That is while three quarters of what the store may hold are not used up. */
     @Override
     public boolean hasSpace() {
-        return bytes.get() < maxBytes - maxBytes / RESERVE_PARTS;
+        return spareBytes() > 0;
+    }
+
+    @Override
+    public long spareBytes() {
+        return maxBytes - maxBytes / RESERVE_PARTS - bytes.get();
     }
 
     /** {@inheritDoc} There are none. */

@@ -51,6 +51,7 @@ public final class NodeConfig implements Cloneable {
     long usedLogCacheBytes = 2 << 20;
 
     int keptSnapshots = 2;
+    boolean checkpoints;
     List<Bootstrap.Peer> bootstrap = List.of();
     ConfState initialConfiguration = ConfState.EMPTY;
     long firstLeader = RawNode.NONE;
@@ -161,6 +162,8 @@ public final class NodeConfig implements Cloneable {
     /** Collects the values. Each method's text says the rule that {@link #build} checks. */
     public static final class Builder {
         private final NodeConfig config = new NodeConfig();
+        private boolean catchUpEntriesGiven;
+        private boolean keptSnapshotsGiven;
 
         private Builder() {}
 
@@ -368,11 +371,15 @@ public final class NodeConfig implements Cloneable {
 
         /**
          * How many entries before a snapshot stay in the log for followers that are a little behind; never more of them
-         * than about {@link #snapshotBytes} on the disk. What follows a snapshot that a follower is being sent stays
-         * until it has that too, up to about eight times as much. Not negative, default 5,000.
+         * than about {@link #snapshotBytes} on the disk. Not negative, default 5,000.
+         *
+         * <p>What follows a snapshot that a follower is being sent stays until the follower has caught up, as long as it
+         * takes less than the {@linkplain LogStore#spareBytes room that remains}. If the follower does not gain on the
+         * leader for 30 election timeouts after the transfer, at most eight times {@link #snapshotBytes} stay for it.
          */
         public Builder catchUpEntries(int value) {
             config.catchUpEntries = value;
+            catchUpEntriesGiven = true;
             return this;
         }
 
@@ -390,6 +397,18 @@ public final class NodeConfig implements Cloneable {
         /** How many snapshots are kept. Greater than 0, default 2. */
         public Builder keptSnapshots(int value) {
             config.keptSnapshots = value;
+            keptSnapshotsGiven = true;
+            return this;
+        }
+
+        /**
+         * Whether snapshots are checkpoints, which are cheap to take and expensive to send. Then a leader keeps the entries
+         * that a member lacks while they take less than the state and than the {@linkplain LogStore#spareBytes room that
+         * remains}, and three defaults change: {@link #snapshotEntries} is 250,000, {@link #keptSnapshots} is 1, and {@link
+         * #catchUpEntries} has no limit but {@link #snapshotBytes}. Default false.
+         */
+        public Builder checkpoints(boolean value) {
+            config.checkpoints = value;
             return this;
         }
 
@@ -470,7 +489,13 @@ public final class NodeConfig implements Cloneable {
          */
         public NodeConfig build() {
             config.check();
-            return config.copy();
+            NodeConfig built = config.copy();
+            if (built.checkpoints) {
+                built.snapshotEntries = built.snapshotEntriesGiven ? built.snapshotEntries : 250_000;
+                built.catchUpEntries = catchUpEntriesGiven ? built.catchUpEntries : Integer.MAX_VALUE;
+                built.keptSnapshots = keptSnapshotsGiven ? built.keptSnapshots : 1;
+            }
+            return built;
         }
     }
 }

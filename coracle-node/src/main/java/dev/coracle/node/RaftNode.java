@@ -126,6 +126,7 @@ public final class RaftNode implements AutoCloseable {
                 channels,
                 applier.activity(),
                 stateMachine::reserveSnapshot,
+                stateMachine::snapshotFileBytes,
                 lifecycle);
         inbox.onWork(loop::wake, loop::help);
         housekeeping = new Housekeeping(log.housekeeping(), lifecycle);

@@ -70,6 +70,10 @@ final class SnapshotCycle {
         return newest;
     }
 
+    long writtenBytes() {
+        return writtenBytes;
+    }
+
     /** Counts an entry that was handed to the applier. */
     void count(int sizeBytes) {
         entriesSince++;

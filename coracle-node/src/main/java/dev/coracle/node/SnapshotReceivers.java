@@ -1,57 +1,80 @@
 package dev.coracle.node;
 
 import dev.coracle.raft.Status;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The followers that are sent a snapshot, until they have what follows it in the log as well: were that compacted
- * meanwhile, they would need another snapshot, and again another while they get that.
+ * The followers that are sent a snapshot, until they have caught up with the log behind it: were that compacted meanwhile,
+ * they would need another snapshot, and again another while they get that.
  */
 final class SnapshotReceivers {
-    /** The index of each one's snapshot. */
-    private final Map<Long, Long> snapshots = new LinkedHashMap<>();
+    /** After how many election timeouts without gaining on the leader a receiver counts as stalled. */
+    private static final int PATIENCE_TIMEOUTS = 30;
 
-    void sent(long peer, long index) {
-        snapshots.put(peer, index);
+    /** One follower, as of the last {@link #update}. */
+    static final class Receiver {
+        private final long snapshot;
+        private long leastLag = Long.MAX_VALUE;
+        private long gainedAtTick;
+
+        /** The first index that it needs from the log. */
+        long needed;
+
+        /** Whether it has stopped, or is slower than the log grows. */
+        boolean stalled;
+
+        Receiver(long snapshot) {
+            this.snapshot = snapshot;
+        }
     }
 
-    boolean isEmpty() {
-        return snapshots.isEmpty();
+    private final Ticks ticks;
+    private final long patienceTicks;
+    private final Map<Long, Receiver> receivers = new LinkedHashMap<>();
+
+    SnapshotReceivers(NodeConfig config, Ticks ticks) {
+        this.ticks = ticks;
+        this.patienceTicks = (long) PATIENCE_TIMEOUTS * config.electionTicks;
+    }
+
+    void sent(long peer, long index) {
+        receivers.put(peer, new Receiver(index));
+    }
+
+    @Nullable
+    Receiver get(long peer) {
+        return receivers.get(peer);
     }
 
     /**
-     * The first index of the log that one of them needs, {@link Long#MAX_VALUE} if none does. Those are forgotten who did
-     * not get their snapshot, who have everything before {@code first}, or whom the log cannot help any more.
+     * Notes how far each one is. Forgets those that are no followers any more, did not get their snapshot, or have got it and
+     * need nothing before {@code caughtUp}.
      */
-    long firstNeeded(Status status, long firstInLog, long first) {
-        long lowest = Long.MAX_VALUE;
-        Iterator<Map.Entry<Long, Long>> each = snapshots.entrySet().iterator();
-        while (each.hasNext()) {
-            Map.Entry<Long, Long> receiver = each.next();
-            long needed = needed(status, receiver.getKey(), receiver.getValue(), first);
-            if (needed < firstInLog) {
-                each.remove();
-            } else {
-                lowest = Math.min(lowest, needed);
+    void update(Status status, long caughtUp) {
+        receivers.entrySet().removeIf(each -> {
+            for (Status.PeerProgress peer : status.progress()) {
+                if (peer.id() == each.getKey()) {
+                    return !follow(each.getValue(), peer, status.hardState().commit(), caughtUp);
+                }
             }
-        }
-        return lowest;
+            return true;
+        });
     }
 
-    /** What a follower needs next; 0 if it is none, has failed, or needs nothing before {@code first}. */
-    private static long needed(Status status, long peer, long snapshot, long first) {
-        for (Status.PeerProgress progress : status.progress()) {
-            if (progress.id() != peer) {
-                continue;
-            }
-            if (progress.match() >= snapshot) {
-                return progress.match() + 1 < first ? progress.match() + 1 : 0;
-            }
-            // Behind the snapshot, unless that has failed: then it is probed behind what it has.
-            return progress.next() > snapshot ? progress.next() : 0;
+    /** Returns whether the follower is still a receiver. */
+    private boolean follow(Receiver receiver, Status.PeerProgress peer, long commit, long caughtUp) {
+        boolean installed = peer.match() >= receiver.snapshot;
+        // It is probed behind the snapshot, unless that has failed: then it is probed behind what it has.
+        receiver.needed = installed ? peer.match() + 1 : peer.next();
+        // A transfer may take any time. The transport ends one that makes no progress.
+        long lag = peer.pendingSnapshot() > 0 ? Long.MAX_VALUE : commit - receiver.needed;
+        if (lag < receiver.leastLag || peer.pendingSnapshot() > 0) {
+            receiver.leastLag = lag;
+            receiver.gainedAtTick = ticks.now();
         }
-        return 0;
+        receiver.stalled = ticks.now() - receiver.gainedAtTick > patienceTicks;
+        return installed ? receiver.needed < caughtUp : receiver.needed > receiver.snapshot;
     }
 }

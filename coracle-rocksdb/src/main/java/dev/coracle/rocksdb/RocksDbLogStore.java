@@ -461,6 +461,11 @@ public final class RocksDbLogStore implements LogStore {
         return failure == null && usableBytes >= options.lowSpaceBytes();
     }
 
+    @Override
+    public long spareBytes() {
+        return hasSpace() ? usableBytes - options.lowSpaceBytes() : 0;
+    }
+
     private void measureSpace() throws StorageException {
         try {
             usableBytes = disk.usableSpace(directory);

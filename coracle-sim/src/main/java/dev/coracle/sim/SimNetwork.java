@@ -38,6 +38,7 @@ public final class SimNetwork {
     private int duplicatePercent;
     private long minDelayNanos = 100_000;
     private long maxDelayNanos = 2_000_000;
+    private long transferNanos;
     private long trace = 0xcbf29ce484222325L;
 
     /** A sound network over a clock, with chance from {@code random}. */
@@ -56,6 +57,11 @@ public final class SimNetwork {
     public void setDelay(long minNanos, long maxNanos) {
         minDelayNanos = minNanos;
         maxDelayNanos = maxNanos;
+    }
+
+    /** Sets how much longer than other messages a snapshot travels. */
+    public void setTransferTime(long nanos) {
+        transferNanos = nanos;
     }
 
     /** Cuts a node off from all others, in both directions. */
@@ -174,9 +180,10 @@ public final class SimNetwork {
                 lose(group, message);
                 return;
             }
-            schedule(delay(), () -> arrive(group, message, sent));
+            long extraNanos = sent == null ? 0 : transferNanos;
+            schedule(delay() + extraNanos, () -> arrive(group, message, sent));
             if (random.nextInt(100) < duplicatePercent) {
-                schedule(delay(), () -> arrive(group, message, sent));
+                schedule(delay() + extraNanos, () -> arrive(group, message, sent));
             }
         }
 

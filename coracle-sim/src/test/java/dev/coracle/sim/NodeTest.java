@@ -547,7 +547,7 @@ class NodeTest {
     }
 
     @Test
-    void theLogIsNotKeptForAFollowerBeyondItsLimit() {
+    void theLogIsNotKeptForAStalledFollowerBeyondItsLimit() {
         SimCluster cluster =
                 cluster(config -> config.snapshotEntries(20).snapshotBytes(400).catchUpEntries(0), 1L, 2L, 3L);
         long leader = electLeader(cluster);
@@ -558,9 +558,10 @@ class NodeTest {
         assertThat(cluster.runUntil(() -> !cluster.snapshots(behind).list(0).isEmpty(), SECOND))
                 .isTrue();
         long received = cluster.snapshots(behind).list(0).get(0).index();
-        cluster.stallDisk(behind, 5 * SECOND);
+        cluster.stallDisk(behind, 60 * SECOND);
 
         proposeAndWait(cluster, 400);
+        cluster.run(4 * SECOND);
 
         assertThat(status(cluster, leader).firstIndex()).isGreaterThan(received + 200);
         cluster.stallDisk(behind, 0);

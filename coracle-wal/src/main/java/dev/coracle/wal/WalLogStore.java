@@ -573,6 +573,11 @@ public final class WalLogStore implements LogStore {
     }
 
     @Override
+    public long spareBytes() {
+        return hasSpace() ? usableBytes() - options.lowSpaceBytes() - options.segmentBytes() : 0;
+    }
+
+    @Override
     public long syncs() {
         return syncs.get();
     }

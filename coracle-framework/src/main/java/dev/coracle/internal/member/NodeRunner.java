@@ -1,5 +1,6 @@
 package dev.coracle.internal.member;
 
+import dev.coracle.DiskStateMachine;
 import dev.coracle.StartException;
 import dev.coracle.StopReason;
 import dev.coracle.World;
@@ -131,13 +132,16 @@ final class NodeRunner {
         if (settings.snapshotBytesGiven) {
             builder.snapshotBytes(settings.snapshotBytes);
         }
+        if (settings.catchUpEntriesGiven) {
+            builder.catchUpEntries(settings.catchUpEntries);
+        }
         return builder.id(file.id())
                 .priority(settings.priority)
                 .tickNanos(settings.tickInterval.toNanos())
                 .electionTicks(settings.electionTicks)
                 .heartbeatTicks(settings.heartbeatTicks)
                 .snapshotIntervalNanos(settings.snapshotInterval.toNanos())
-                .catchUpEntries(settings.catchUpEntries)
+                .checkpoints(settings.applied instanceof DiskStateMachine)
                 // The framework's own commands are small, and must fit, too.
                 .maxProposalBytes(Math.max(settings.maxEntryBytes, 4_096)
                         + replica.format().overheadBytes())

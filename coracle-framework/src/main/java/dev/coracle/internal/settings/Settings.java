@@ -99,6 +99,7 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
     public boolean snapshotBytesGiven;
     public Duration snapshotInterval = Duration.ZERO;
     public int catchUpEntries = 5_000;
+    public boolean catchUpEntriesGiven;
     public boolean olderMembers;
     public int applicationVersion;
     public ToIntFunction<? super C> commandVersion = command -> 0;
