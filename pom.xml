@@ -109,6 +109,7 @@
       <dependency><groupId>dev.coracle</groupId><artifactId>coracle-jackson</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.coracle</groupId><artifactId>coracle-commands</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.coracle</groupId><artifactId>coracle-metrics</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>dev.coracle</groupId><artifactId>coracle-rocksdb</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.coracle</groupId><artifactId>coracle-examples</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.coracle</groupId><artifactId>coracle-benchmarks</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>${jspecify.version}</version></dependency>

@@ -8,7 +8,7 @@
   </parent>
   <artifactId>coracle-rocksdb</artifactId>
   <name>Coracle RocksDB</name>
-  <description>A node's log in RocksDB. No other module uses it.</description>
+  <description>A state machine and a log in RocksDB.</description>
   <properties>
     <!-- 90 MB with the native code for every platform. -->
     <rocksdb.version>11.8.1</rocksdb.version>
@@ -18,8 +18,10 @@
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-codec</artifactId></dependency>
     <dependency><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId><version>${rocksdb.version}</version></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
-    <dependency><groupId>dev.coracle</groupId><artifactId>coracle</artifactId><scope>test</scope></dependency>
+    <!-- Only the state machine needs it, and its users have it anyway. -->
+    <dependency><groupId>dev.coracle</groupId><artifactId>coracle</artifactId><optional>true</optional></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-contracts</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>org.apache.lucene</groupId><artifactId>lucene-core</artifactId><version>9.12.3</version><scope>test</scope></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>test</scope></dependency>
   </dependencies>
   <build>

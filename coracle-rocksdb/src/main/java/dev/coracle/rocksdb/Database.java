@@ -125,7 +125,7 @@ final class Database implements AutoCloseable {
 
     /** Opens a database, or creates it if its directory is empty or missing. */
     static Database open(Path directory, RocksDbOptions settings) throws StorageException {
-        load();
+        NativeCode.load();
         try {
             Disk disk = new FileDisk();
             if (!disk.exists(directory.resolve(CURRENT))) {
@@ -157,19 +157,6 @@ final class Database implements AutoCloseable {
             if (!done) {
                 database.close();
             }
-        }
-    }
-
-    private static void load() throws StorageException {
-        try {
-            RocksDB.loadLibrary();
-        } catch (UnsatisfiedLinkError | RuntimeException e) {
-            throw new StorageException(
-                    "the native code of RocksDB cannot be loaded: " + e
-                            + ". It is copied to java.io.tmpdir, or to where"
-                            + " the environment variable ROCKSDB_SHAREDLIB_DIR says; that must be writable, and nothing"
-                            + " there forbidden to be executed",
-                    e);
         }
     }
 

@@ -1,4 +1,4 @@
-/** A log in RocksDB, for whoever runs that already and wants one kind of files. */
+/** RocksDB as the home of a state machine, or of the log. */
 @NullMarked
 package dev.coracle.rocksdb;
 
