@@ -44,6 +44,7 @@
             </manifest>
             <manifestEntries>
               <Automatic-Module-Name>dev.coracle.cli</Automatic-Module-Name>
+              <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
             </manifestEntries>
           </archive>
         </configuration>

@@ -15,6 +15,7 @@
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-etcd</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-metrics</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-node</artifactId></dependency>
+    <dependency><groupId>dev.coracle</groupId><artifactId>coracle-rocksdb</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-wal</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-transport-http</artifactId></dependency>
     <dependency><groupId>io.netty</groupId><artifactId>netty-codec-http</artifactId><version>${netty.version}</version></dependency>

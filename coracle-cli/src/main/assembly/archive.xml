@@ -16,6 +16,8 @@
       <outputFileNameMapping>${artifact.artifactId}-${artifact.baseVersion}${dashClassifier?}.${artifact.extension}</outputFileNameMapping>
       <useProjectArtifact>false</useProjectArtifact>
       <scope>runtime</scope>
+      <!-- It is three times as large as all the rest. Main tells those who need it where to get it. -->
+      <excludes><exclude>org.rocksdb:rocksdbjni</exclude></excludes>
       <fileMode>0644</fileMode>
     </dependencySet>
   </dependencySets>

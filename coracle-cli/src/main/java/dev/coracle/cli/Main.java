@@ -78,11 +78,20 @@ public final class Main {
             // To look at the options of all commands takes longer than most of them run.
             program.addSubcommand(arguments[0], wanted.get());
         }
-        return program.setOut(out)
-                .setErr(err)
-                .setParameterExceptionHandler(Main::onWrongArguments)
-                .setExecutionExceptionHandler(Main::onFailure)
-                .execute(arguments);
+        try {
+            return program.setOut(out)
+                    .setErr(err)
+                    .setParameterExceptionHandler(Main::onWrongArguments)
+                    .setExecutionExceptionHandler(Main::onFailure)
+                    .execute(arguments);
+        } catch (NoClassDefFoundError e) {
+            if (!String.valueOf(e.getMessage()).startsWith("org/rocksdb/")) {
+                throw e;
+            }
+            err.println("coracle: a state on disk needs RocksDB, which the archive leaves out for its size. Copy"
+                    + " coracle-cli/target/lib/rocksdbjni-*.jar from a build into the folder lib");
+            return CommandLine.ExitCode.SOFTWARE;
+        }
     }
 
     /** Prints the error without the whole usage, which would scroll it out of sight. */

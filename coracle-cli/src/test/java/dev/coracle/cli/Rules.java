@@ -246,6 +246,7 @@ record Rules(String root) {
             new Module("store", ".store..", "core", "codec", "node", "framework"),
             new Module("etcd", ".etcd..", "core", "codec", "node", "transport-grpc", "framework", "store"),
             new Module("metrics", ".metrics..", "core", "node", "framework", "store"),
+            new Module("rocksdb", ".rocksdb..", "core", "codec", "node", "framework"),
             new Module("commands", ".commands..", "core", "codec", "node", "wal", "transport-grpc", "framework"),
             new Module(
                     "testkit",
@@ -271,8 +272,18 @@ record Rules(String root) {
                     "store",
                     "etcd",
                     "metrics",
+                    "rocksdb",
                     "commands"),
-            new Module("benchmarks", ".benchmarks..", "core", "codec", "node", "wal", "transport-grpc", "framework"));
+            new Module(
+                    "benchmarks",
+                    ".benchmarks..",
+                    "core",
+                    "codec",
+                    "node",
+                    "wal",
+                    "transport-grpc",
+                    "framework",
+                    "rocksdb"));
 
     /** A module uses only modules below it; nobody uses the command line. */
     ArchRule modulesUseOnlyThoseBelow() {

@@ -1,6 +1,5 @@
 package dev.coracle.examples.memstore;
 
-import dev.coracle.StateMachine;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -11,6 +10,8 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * number of entries, then for each the key, the length of the value in bytes and the value; numbers as u64, little-endian.
  * Ascending by key, so that equal states have equal bytes.
  */
-final class HashStore implements StateMachine<MapCommand, Boolean> {
+final class HashStore implements MapMachine {
     /** Written by the member's applier, read by all. */
     private volatile TextMap map = TextMap.EMPTY;
 
@@ -32,10 +33,14 @@ final class HashStore implements StateMachine<MapCommand, Boolean> {
         return true;
     }
 
-    /** The value at {@code key}, or null. */
-    @Nullable
-    String get(long key) {
+    @Override
+    public @Nullable String get(long key) {
         return map.get(key);
+    }
+
+    @Override
+    public List<Map.Entry<Long, String>> after(@Nullable Long key, int most, long mostCharacters) {
+        return map.after(key, most, mostCharacters);
     }
 
     /** The state as it is now, which stays as it is. */
@@ -53,28 +58,34 @@ final class HashStore implements StateMachine<MapCommand, Boolean> {
     static void write(TextMap map, OutputStream out) throws IOException {
         DataOutputStream data = new DataOutputStream(new BufferedOutputStream(out));
         data.writeLong(Long.reverseBytes(map.size()));
-        map.forEach((key, value) -> {
-            byte[] bytes = value.getBytes(StandardCharsets.UTF_8);
-            data.writeLong(Long.reverseBytes(key));
-            data.writeLong(Long.reverseBytes(bytes.length));
-            data.write(bytes);
-        });
+        map.forEach((key, value) -> writeEntry(data, key, value.getBytes(StandardCharsets.UTF_8)));
         data.flush();
+    }
+
+    static void writeEntry(DataOutputStream out, long key, byte[] value) throws IOException {
+        out.writeLong(Long.reverseBytes(key));
+        out.writeLong(Long.reverseBytes(value.length));
+        out.write(value);
     }
 
     @Override
     public void restore(InputStream in) throws IOException {
+        TextMap[] restored = {TextMap.EMPTY};
+        read(in, (key, value) -> restored[0] = restored[0].put(key, value));
+        map = restored[0];
+    }
+
+    /** Visits the entries of a snapshot. */
+    static void read(InputStream in, TextMap.Visitor visitor) throws IOException {
         DataInputStream data = new DataInputStream(in);
-        TextMap restored = TextMap.EMPTY;
         long count = u64(data);
         for (long i = 0; Long.compareUnsigned(i, count) < 0; i++) {
             long key = u64(data);
-            restored = restored.put(key, text(data, key));
+            visitor.visit(key, text(data, key));
         }
         if (data.read() >= 0) {
             throw new IOException("snapshot: there are bytes after its " + Long.toUnsignedString(count) + " entries");
         }
-        map = restored;
     }
 
     private static long u64(DataInputStream in) throws IOException {

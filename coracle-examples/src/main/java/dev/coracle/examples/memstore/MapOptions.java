@@ -35,6 +35,13 @@ final class MapOptions extends MemberOptions {
     private @Nullable Long maxStateBytes;
 
     @Option(
+            names = "--on-disk",
+            description =
+                    "Keeps the entries in RocksDB, so that they may be larger than the heap. A cluster can be given"
+                            + " this one member at a time; there is no way back once all have it.")
+    private boolean onDisk;
+
+    @Option(
             names = "--dialect",
             paramLabel = "native|raft-rs",
             converter = Dialects.class,
@@ -67,10 +74,18 @@ final class MapOptions extends MemberOptions {
         super("memstore");
     }
 
+    /** The state machine that the options ask for. */
+    MapMachine machine() {
+        if (onDisk && maxStateBytes != null) {
+            throw new IllegalArgumentException("--max-state-bytes: limits the heap, cannot be given with --on-disk");
+        }
+        return onDisk ? new DiskStore() : new HashStore();
+    }
+
     /** A member with these options, around its state machine. */
-    RaftBuilder<MapCommand, Boolean, HashStore> builder(HashStore store, MemstoreConfig config)
+    <S extends MapMachine> RaftBuilder<MapCommand, Boolean, S> builder(S store, MemstoreConfig config)
             throws ConfigException, IOException {
-        RaftBuilder<MapCommand, Boolean, HashStore> builder = Raft.builder(store, MapCommand.CODEC, MapCommand.RESULT);
+        RaftBuilder<MapCommand, Boolean, S> builder = Raft.builder(store, MapCommand.CODEC, MapCommand.RESULT);
         settings(config).accept(builder);
         builder.olderMembers(olderMembers)
                 // Deletions and conditions came with level 2.
@@ -78,19 +93,23 @@ final class MapOptions extends MemberOptions {
                 .commandCheck(command -> check(command, store))
                 .maxEntryBytes(maxEntryBytes)
                 .formatter(Object::toString)
-                .snapshotFormatter(map -> map.pin().size() + " values");
+                .snapshotFormatter(
+                        map -> map instanceof HashStore heap ? heap.pin().size() + " values" : "values on disk");
         return dialect == null ? builder : builder.dialect(dialect);
     }
 
-    private void check(MapCommand command, HashStore store) {
+    private void check(MapCommand command, MapMachine store) {
         if (olderMembers && command instanceof Change) {
             throw new CommandRefusedException(
                     "members of an older version know no deletions and conditions: restart this"
                             + " one without --older-members when all are upgraded");
         }
+        if (!(store instanceof HashStore heap)) {
+            return;
+        }
         // Before the heap is full: while a member restores a snapshot, it has the state twice.
         long most = maxStateBytes == null ? Runtime.getRuntime().maxMemory() / 5 * 2 : maxStateBytes;
-        long used = store.pin().heapBytes();
+        long used = heap.pin().heapBytes();
         if (command.value() != null && used >= most) {
             throw new CommandRefusedException("the state takes " + used + " bytes of memory, at most " + most
                     + " are allowed: delete entries, or raise --max-state-bytes and the heap");

@@ -61,13 +61,13 @@ public final class Memstore implements Callable<Integer> {
 
     private int run(MemstoreConfig config) throws ConfigException, StartException, StorageException, IOException {
         MemberObserver observer = new MemberObserver();
-        HashStore store = new HashStore();
-        RaftBuilder<MapCommand, Boolean, HashStore> builder =
+        MapMachine store = member.machine();
+        RaftBuilder<MapCommand, Boolean, MapMachine> builder =
                 member.builder(store, config).storageObserver(observer).listener(observer);
         try (WebApi web = process.begin(
                         new WebSettings(MemberProcess.MAX_WEB_REQUESTS, member.maxEntryBytes(), logLevels),
                         WebApi::start);
-                Raft<MapCommand, Boolean, HashStore> raft = builder.start()) {
+                Raft<MapCommand, Boolean, MapMachine> raft = builder.start()) {
             if (web != null) {
                 web.serve(raft, store, observer);
             }

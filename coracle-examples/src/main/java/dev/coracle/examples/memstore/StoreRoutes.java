@@ -1,7 +1,7 @@
 package dev.coracle.examples.memstore;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.coracle.Consistency;
 import dev.coracle.codec.Dialect;
@@ -159,11 +159,11 @@ final class StoreRoutes {
         }
         Long start = after;
         int most = limit;
-        api.read(context, consistency, HashStore::pin, map -> HttpText.json(context, page(map, start, most)));
+        api.read(context, consistency, map -> page(map, start, most), page -> HttpText.json(context, page.toString()));
     }
 
-    private static String page(TextMap map, @Nullable Long after, int most) {
-        ObjectNode page = new ObjectMapper().createObjectNode();
+    private static ObjectNode page(MapMachine map, @Nullable Long after, int most) {
+        ObjectNode page = JsonNodeFactory.instance.objectNode();
         ArrayNode entries = page.putArray("entries");
         List<Map.Entry<Long, String>> found = map.after(after, most, PAGE_CHARACTERS);
         found.forEach(entry -> entries.addObject()
@@ -175,6 +175,6 @@ final class StoreRoutes {
                 page.put("next", Long.toUnsignedString(last));
             }
         }
-        return page.toString();
+        return page;
     }
 }

@@ -35,14 +35,8 @@ import io.micrometer.core.instrument.binder.system.UptimeMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.io.PrintWriter;
-import java.io.UncheckedIOException;
-import java.security.DigestOutputStream;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -145,7 +139,7 @@ final class WebApi implements AutoCloseable {
     private final WebSettings settings;
     private final boolean servesMap;
     private volatile @Nullable Raft<?, ?, ?> raft;
-    private volatile @Nullable Raft<MapCommand, Boolean, HashStore> map;
+    private volatile @Nullable Raft<MapCommand, Boolean, ? extends MapMachine> map;
     private volatile @Nullable MonitoringEndpoints monitoring;
     private volatile @Nullable StatusPage statusPage;
 
@@ -200,17 +194,15 @@ final class WebApi implements AutoCloseable {
      * @param store its state machine
      * @param observer the one that it was built with
      */
-    void serve(Raft<MapCommand, Boolean, HashStore> member, HashStore store, MemberObserver observer) {
+    void serve(Raft<MapCommand, Boolean, ? extends MapMachine> member, MapMachine store, MemberObserver observer) {
         map = member;
-        serveMember(
-                member,
-                observer,
-                registry -> Gauge.builder(
-                                "memstore_state_bytes",
-                                store,
-                                state -> state.pin().heapBytes())
+        serveMember(member, observer, registry -> {
+            if (store instanceof HashStore heap) {
+                Gauge.builder("memstore_state_bytes", heap, state -> state.pin().heapBytes())
                         .description("About how much memory the entries take; --max-state-bytes limits it")
-                        .register(registry));
+                        .register(registry);
+            }
+        });
     }
 
     /** The same for a member with any state machine, whose metrics {@code stateMeters} has. */
@@ -407,13 +399,13 @@ final class WebApi implements AutoCloseable {
 
     private void digest(Context context) {
         long applied = raft().status().applied();
-        read(
-                context,
-                HashStore::pin,
-                texts -> HttpText.json(
-                        context,
-                        "{\"applied\":" + applied + ",\"entries\":" + texts.size() + ",\"sha256\":\"" + sha256(texts)
-                                + "\"}"));
+        read(context, MapMachine::snapshot, snapshot -> {
+            MapDigest digest = MapDigest.of(snapshot);
+            HttpText.json(
+                    context,
+                    "{\"applied\":" + applied + ",\"entries\":" + digest.entries() + ",\"sha256\":\"" + digest.sha256()
+                            + "\"}");
+        });
     }
 
     private void monitor(Context context) {
@@ -498,12 +490,12 @@ final class WebApi implements AutoCloseable {
     }
 
     /** Reads the state as the query {@code consistency} asks for. */
-    <T> void read(Context context, Function<HashStore, T> query, Consumer<T> onDone) {
+    <T> void read(Context context, Function<MapMachine, T> query, Consumer<T> onDone) {
         read(context, consistency(Objects.requireNonNullElse(context.queryString(), "")), query, onDone);
     }
 
     /** Reads the state. */
-    <T> void read(Context context, Consistency consistency, Function<HashStore, T> query, Consumer<T> onDone) {
+    <T> void read(Context context, Consistency consistency, Function<MapMachine, T> query, Consumer<T> onDone) {
         answer(context, () -> map().read(consistency, query, READ_TIMEOUT), onDone);
     }
 
@@ -543,7 +535,7 @@ final class WebApi implements AutoCloseable {
     }
 
     /** The member with the map, once it has started. */
-    Raft<MapCommand, Boolean, HashStore> map() {
+    Raft<MapCommand, Boolean, ? extends MapMachine> map() {
         return started(map);
     }
 
@@ -574,19 +566,6 @@ final class WebApi implements AutoCloseable {
                 .map(member -> "\nleader: " + member.address() + ", id " + Long.toUnsignedString(member.id()))
                 .orElse("");
         HttpText.plain(context.status(status), failure.getMessage() + certainty + leader);
-    }
-
-    /** The digest of what a snapshot of the map would hold. */
-    static String sha256(TextMap map) {
-        try {
-            MessageDigest digest = MessageDigest.getInstance("SHA-256");
-            HashStore.write(map, new DigestOutputStream(OutputStream.nullOutputStream(), digest));
-            return HexFormat.of().formatHex(digest.digest());
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JDK has SHA-256", e);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
     }
 
     /** Answers what is refused before there is a request, in a line as all else. */

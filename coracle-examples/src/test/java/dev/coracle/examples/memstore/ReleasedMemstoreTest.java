@@ -99,7 +99,7 @@ class ReleasedMemstoreTest {
                 .start()) {
             TextMap map = raft.read(HashStore::pin).get();
             assertThat(String.valueOf(map.size())).isEqualTo(contents.get("entries"));
-            assertThat(WebApi.sha256(map)).isEqualTo(contents.get("sha256"));
+            assertThat(MapDigest.of(out -> HashStore.write(map, out)).sha256()).isEqualTo(contents.get("sha256"));
             assertThat(raft.members()).hasSize(1);
             raft.session(SessionId.parse(contents.get("session")), Long.parseLong(contents.get("session.next")))
                     .propose(new Insert(2, "in the old session"))
