@@ -50,6 +50,11 @@ public interface SnapshotStore {
      */
     Source open(long group, EntryId id) throws StorageException;
 
+    /** Opens a snapshot for a transport that sends it to {@code receiver}, so that a store can report the progress. */
+    default Source openToSend(long group, EntryId id, long receiver) throws StorageException {
+        return open(group, id);
+    }
+
     /** The ids of the snapshots that are there, newest first; whether they are sound shows when they are read. */
     List<EntryId> list(long group) throws StorageException;
 

@@ -167,8 +167,8 @@ public final class SimNetwork {
             promises.onSend(message);
             byte @Nullable [] data = null;
             if (message instanceof Message.InstallSnapshot install) {
-                try (SnapshotStore.Source source =
-                        snapshots.open(group, install.snapshot().metadata().id())) {
+                try (SnapshotStore.Source source = snapshots.openToSend(
+                        group, install.snapshot().metadata().id(), install.to())) {
                     data = source.data().readAllBytes();
                 } catch (StorageException | IOException e) {
                     report(group, message.to(), true);

@@ -771,7 +771,7 @@ final class SimulatedNetwork {
             SnapshotStore.Source source;
             try {
                 source = binding.snapshots()
-                        .open(0, install.snapshot().metadata().id());
+                        .openToSend(0, install.snapshot().metadata().id(), install.to());
             } catch (StorageException e) {
                 report(install, true);
                 return;

@@ -51,8 +51,8 @@ final class OutgoingSnapshot {
 
     private void openSource() {
         try {
-            SnapshotStore.Source source = context.config.snapshots.open(
-                    context.config.group, message.snapshot().metadata().id());
+            SnapshotStore.Source source = context.config.snapshots.openToSend(
+                    context.config.group, message.snapshot().metadata().id(), message.to());
             context.run(() -> connect(source));
         } catch (StorageException e) {
             context.run(() -> end(0, "it could not be opened: " + e.getMessage()));

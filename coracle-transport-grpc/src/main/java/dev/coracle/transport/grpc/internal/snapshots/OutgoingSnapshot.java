@@ -100,8 +100,8 @@ public abstract class OutgoingSnapshot {
         try {
             SnapshotStore.Source open = source;
             if (open == null) {
-                open = config.snapshots.open(
-                        config.group, message.snapshot().metadata().id());
+                open = config.snapshots.openToSend(
+                        config.group, message.snapshot().metadata().id(), message.to());
                 source = open;
             }
             String target = address.get();
