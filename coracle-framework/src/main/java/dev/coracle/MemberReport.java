@@ -27,6 +27,7 @@ import java.util.List;
  * @param level which formats its Coracle can read: 1 and 2 for the first two releases, 3 since members state their
  *     versions; 0 if it is unknown
  * @param applicationVersion its {@link RaftBuilder#applicationVersion}
+ * @param transfers the snapshots that it is sending; empty if its version does not say
  */
 public record MemberReport(
         Member member,
@@ -44,11 +45,51 @@ public record MemberReport(
         String unreadyReason,
         Vitals vitals,
         int level,
-        int applicationVersion) {
+        int applicationVersion,
+        List<SnapshotTransfer> transfers) {
 
-    /** Copies the list. */
+    /** Copies the lists. */
     public MemberReport {
         warnings = List.copyOf(warnings);
+        transfers = List.copyOf(transfers);
+    }
+
+    /** A report without transfers. */
+    public MemberReport(
+            Member member,
+            String silence,
+            String version,
+            long term,
+            long leader,
+            Duration leaderFor,
+            long commit,
+            long applied,
+            long lastIndex,
+            long snapshotIndex,
+            long usableBytes,
+            List<String> warnings,
+            String unreadyReason,
+            Vitals vitals,
+            int level,
+            int applicationVersion) {
+        this(
+                member,
+                silence,
+                version,
+                term,
+                leader,
+                leaderFor,
+                commit,
+                applied,
+                lastIndex,
+                snapshotIndex,
+                usableBytes,
+                warnings,
+                unreadyReason,
+                vitals,
+                level,
+                applicationVersion,
+                List.of());
     }
 
     /** A report without readiness, vitals, level and application version. */

@@ -60,6 +60,7 @@ import dev.coracle.internal.state.Replica;
 import dev.coracle.internal.status.ActivityCounters;
 import dev.coracle.internal.status.LocalStatus;
 import dev.coracle.internal.status.ReportCollector;
+import dev.coracle.internal.status.TransferTracker;
 import dev.coracle.internal.tls.CertificateRoles;
 import dev.coracle.internal.tls.MemberCertificate;
 import dev.coracle.internal.verify.LocalDigest;
@@ -94,6 +95,7 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
     private final RequestTimer timer;
     private final Timing timing;
     private final Stores stores;
+    private final TransferTracker transfers;
 
     private final Endpoint network = new Endpoint();
     private final ActivityCounters counters = new ActivityCounters();
@@ -171,6 +173,7 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
         timing = resources.timing;
         machine = new MachineUse<>(settings.machine, settings.applied);
         stores = Stores.open(settings, world, directory, machine, lifecycle::fail);
+        transfers = new TransferTracker(stores.streams());
 
         long firstSequence = world.random().nextLong();
         RaftifyFormat raftify = file.dialect() == Dialect.RAFT_RS ? new RaftifyFormat(firstSequence) : null;
@@ -213,6 +216,7 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
                 view,
                 directory,
                 counters,
+                transfers,
                 List.of(founderCheck::warnings, replica.skips()::warnings, protocol::warnings, certificate::warnings),
                 timing,
                 settings.version());
@@ -404,7 +408,7 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
                 file.incarnation(),
                 file.dialect(),
                 settings.raftAddress,
-                stores.streams(),
+                transfers,
                 settings.maxSnapshotTransfers,
                 settings.snapshotBytesPerSecond,
                 backoff,

@@ -25,6 +25,7 @@ public final class LocalStatus {
     private final MemberView view;
     private final DataDirectory directory;
     private final ActivityCounters counters;
+    private final TransferTracker transfers;
     private final List<Supplier<List<String>>> warnings;
     private final Timing timing;
     private final Version stated;
@@ -34,6 +35,7 @@ public final class LocalStatus {
             MemberView view,
             DataDirectory directory,
             ActivityCounters counters,
+            TransferTracker transfers,
             List<Supplier<List<String>>> warnings,
             Timing timing,
             Version stated) {
@@ -41,6 +43,7 @@ public final class LocalStatus {
         this.view = view;
         this.directory = directory;
         this.counters = counters;
+        this.transfers = transfers;
         this.warnings = warnings;
         this.timing = timing;
         this.stated = stated;
@@ -86,7 +89,8 @@ public final class LocalStatus {
                 .filter(member -> member.id() == node.id())
                 .findFirst()
                 .orElseGet(() -> Member.voter(node.id(), directory.member().address()));
-        return StatusCall.of(self, status, version, stated, leaderFor(), directory.usableBytes());
+        return StatusCall.of(
+                self, status, version, stated, leaderFor(), directory.usableBytes(), transfers.transfers());
     }
 
     /** The time since this member learned of the current leader. */

@@ -4,6 +4,7 @@ import dev.coracle.Caller;
 import dev.coracle.Member;
 import dev.coracle.MemberReport;
 import dev.coracle.RaftStatus;
+import dev.coracle.SnapshotTransfer;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
@@ -71,7 +72,13 @@ public final class StatusCall {
     }
 
     static MemberReport of(
-            Member member, RaftStatus status, String version, Version stated, Duration leaderFor, long usableBytes) {
+            Member member,
+            RaftStatus status,
+            String version,
+            Version stated,
+            Duration leaderFor,
+            long usableBytes,
+            List<SnapshotTransfer> transfers) {
         return new MemberReport(
                 member,
                 "",
@@ -88,7 +95,8 @@ public final class StatusCall {
                 status.activity().unreadyReason(),
                 status.activity().vitals(),
                 stated.level(),
-                stated.application());
+                stated.application(),
+                transfers);
     }
 
     /** Encodes a report without its member, which the requester already knows. */
@@ -111,9 +119,16 @@ public final class StatusCall {
                 .int32(vitals.toleratedFailures())
                 .int64(vitals.unappliedAge().toMillis())
                 .int64(vitals.usableBytes());
-        return new Version(report.level(), report.applicationVersion())
+        new Version(report.level(), report.applicationVersion())
                 .write(out)
-                .toByteArray();
+                .int32(report.transfers().size());
+        for (SnapshotTransfer transfer : report.transfers()) {
+            out.int64(transfer.receiver())
+                    .int64(transfer.index())
+                    .int64(transfer.sentBytes())
+                    .int64(transfer.totalBytes());
+        }
+        return out.toByteArray();
     }
 
     /** Ignores trailing bytes, which later versions may add. */
@@ -144,6 +159,11 @@ public final class StatusCall {
                     in.int64("usableBytes"));
         }
         Version stated = in.hasMore() ? Version.read(in) : new Version(Version.SECOND_LEVEL, 0);
+        List<SnapshotTransfer> transfers = new ArrayList<>();
+        for (int i = in.hasMore() ? in.count("transfers", 4 * Long.BYTES) : 0; i > 0; i--) {
+            transfers.add(new SnapshotTransfer(
+                    in.int64("receiver"), in.int64("index"), in.int64("sentBytes"), in.int64("totalBytes")));
+        }
         return new MemberReport(
                 member,
                 "",
@@ -160,6 +180,7 @@ public final class StatusCall {
                 unreadyReason,
                 vitals,
                 stated.level(),
-                stated.application());
+                stated.application(),
+                transfers);
     }
 }

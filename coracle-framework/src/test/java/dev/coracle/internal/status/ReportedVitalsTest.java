@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.Member;
 import dev.coracle.MemberReport;
+import dev.coracle.SnapshotTransfer;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.node.Vitals;
 import java.time.Duration;
@@ -36,6 +37,15 @@ class ReportedVitalsTest {
         String reply = OLDER + VITALS + "0000000300000007";
         MemberReport report = report(1, reply);
         assertThat(List.of(report.level(), report.applicationVersion())).containsExactly(3, 7);
+        assertThat(HexFormat.of().formatHex(StatusCall.encode(report))).isEqualTo(reply + "00000000");
+    }
+
+    @Test
+    void theVersionsAreFollowedByTheTransfers() throws Exception {
+        String reply = OLDER + VITALS + "0000000300000007" + "00000001"
+                + "%016x".repeat(4).formatted(2, 90, 5, 8);
+        MemberReport report = report(1, reply);
+        assertThat(report.transfers()).containsExactly(new SnapshotTransfer(2, 90, 5, 8));
         assertThat(HexFormat.of().formatHex(StatusCall.encode(report))).isEqualTo(reply);
     }
 

@@ -1,0 +1,111 @@
+package dev.coracle.internal.status;
+
+import dev.coracle.SnapshotTransfer;
+import dev.coracle.node.SnapshotStore;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.EntryId;
+import dev.coracle.raft.SnapshotMetadata;
+import java.io.FilterInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+/** A member's snapshots as its transport sees them. Counts how much the transport has read for each receiver. */
+public final class TransferTracker implements SnapshotStore {
+    private final SnapshotStore store;
+    private final List<Sending> sending = new CopyOnWriteArrayList<>();
+
+    public TransferTracker(SnapshotStore store) {
+        this.store = store;
+    }
+
+    /** The transfers under way, oldest first. */
+    List<SnapshotTransfer> transfers() {
+        return sending.stream()
+                .map(each -> new SnapshotTransfer(each.receiver, each.metadata().index(), each.position, each.size()))
+                .toList();
+    }
+
+    @Override
+    public Source openToSend(long group, EntryId id, long receiver) throws StorageException {
+        Sending source = new Sending(store.openToSend(group, id, receiver), receiver);
+        sending.add(source);
+        return source;
+    }
+
+    @Override
+    public Sink create(long group, SnapshotMetadata metadata) throws StorageException {
+        return store.create(group, metadata);
+    }
+
+    @Override
+    public Source open(long group, EntryId id) throws StorageException {
+        return store.open(group, id);
+    }
+
+    @Override
+    public List<EntryId> list(long group) throws StorageException {
+        return store.list(group);
+    }
+
+    @Override
+    public void purge(long group, EntryId newest, int keep) throws StorageException {
+        store.purge(group, newest, keep);
+    }
+
+    private final class Sending implements Source {
+        private final Source source;
+        private final long receiver;
+
+        /** Where the last read ended. A transport that resumes reads again what the receiver has. */
+        private volatile long position;
+
+        Sending(Source source, long receiver) {
+            this.source = source;
+            this.receiver = receiver;
+        }
+
+        @Override
+        public SnapshotMetadata metadata() {
+            return source.metadata();
+        }
+
+        @Override
+        public long size() {
+            return source.size();
+        }
+
+        @Override
+        public InputStream data() {
+            return new FilterInputStream(source.data()) {
+                private long readBytes;
+
+                @Override
+                public int read() throws IOException {
+                    int value = in.read();
+                    advance(value < 0 ? 0 : 1);
+                    return value;
+                }
+
+                @Override
+                public int read(byte[] target, int offset, int length) throws IOException {
+                    int count = in.read(target, offset, length);
+                    advance(Math.max(0, count));
+                    return count;
+                }
+
+                private void advance(int count) {
+                    readBytes += count;
+                    position = readBytes;
+                }
+            };
+        }
+
+        @Override
+        public void close() throws IOException {
+            sending.remove(this);
+            source.close();
+        }
+    }
+}
