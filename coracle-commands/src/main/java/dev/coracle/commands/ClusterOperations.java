@@ -7,6 +7,7 @@ import dev.coracle.ClusterClient;
 import dev.coracle.Member;
 import dev.coracle.MemberChanges;
 import dev.coracle.MemberReport;
+import dev.coracle.SnapshotTransfer;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.time.LocalTime;
@@ -78,9 +79,11 @@ final class ClusterOperations {
 
     private static void print(List<MemberReport> reports, List<String> problems, PrintWriter out) {
         ClusterTable.lines(reports).forEach(out::println);
-        if (!problems.isEmpty()) {
-            out.println();
-            problems.forEach(out::println);
+        for (List<String> paragraph : List.of(ClusterTable.transfers(reports), problems)) {
+            if (!paragraph.isEmpty()) {
+                out.println();
+                paragraph.forEach(out::println);
+            }
         }
     }
 
@@ -104,6 +107,15 @@ final class ClusterOperations {
                     .put("lastIndex", report.lastIndex())
                     .put("snapshotIndex", report.snapshotIndex())
                     .put("usableBytes", report.usableBytes());
+            ArrayNode transfers = member.putArray("transfers");
+            for (SnapshotTransfer transfer : report.transfers()) {
+                transfers
+                        .addObject()
+                        .put("receiver", Long.toUnsignedString(transfer.receiver()))
+                        .put("index", transfer.index())
+                        .put("sentBytes", transfer.sentBytes())
+                        .put("totalBytes", transfer.totalBytes());
+            }
         }
         problems.forEach(json.putArray("problems")::add);
         return json.toString();

@@ -32,6 +32,16 @@ final class ClusterTable {
         return rows.stream().map(row -> line(row, widths)).toList();
     }
 
+    /** One line for each snapshot that is being sent. */
+    static List<String> transfers(List<MemberReport> reports) {
+        return reports.stream()
+                .flatMap(report -> report.transfers().stream()
+                        .map(transfer -> name(transfer.receiver()) + " receives the snapshot at " + transfer.index()
+                                + " from " + name(report.member().id()) + ": " + bytes(transfer.sentBytes()) + " of "
+                                + bytes(transfer.totalBytes())))
+                .toList();
+    }
+
     private static String line(List<String> row, int[] widths) {
         StringBuilder line = new StringBuilder();
         for (int i = 0; i < row.size(); i++) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.coracle.Codec;
 import dev.coracle.Inspector;
 import dev.coracle.Raft;
+import dev.coracle.RaftBuilder;
 import dev.coracle.StateMachine;
 import java.io.InputStream;
 import java.io.PrintWriter;
@@ -32,7 +33,7 @@ class MountedCommandsTest {
 
         @Override
         public PinnedState snapshot() {
-            return out -> {};
+            return out -> out.write(new byte[(int) count * 20_000_000]);
         }
 
         @Override
@@ -55,12 +56,45 @@ class MountedCommandsTest {
         return status;
     }
 
-    @Test
-    void anApplicationHasThemAsItsOwn(@TempDir Path directory) throws Exception {
-        try (Raft<String, Long, Orders> raft = Raft.builder(new Orders(), Codec.utf8(), Codec.int64())
+    private static RaftBuilder<String, Long, Orders> member(Path directory) {
+        return Raft.builder(new Orders(), Codec.utf8(), Codec.int64())
                 .raftAddress("127.0.0.1:0")
                 .dataDirectory(directory)
-                .start()) {
+                .segmentBytes(1 << 20);
+    }
+
+    @Test
+    void theStatusShowsATransferWhileItLasts(@TempDir Path one, @TempDir Path two) throws Exception {
+        try (var leader =
+                member(one).catchUpEntries(0).snapshotBytesPerSecond(1 << 20).start()) {
+            String at = "--at=" + leader.raftAddress();
+            member(two).learner(true).join(leader.raftAddress()).start().close();
+            leader.propose("a table").join();
+            leader.snapshot().join();
+            try (var learner = member(two).start()) {
+                awaitStatus(at, "(?s).*node 2 receives the snapshot at \\d+ from node 1: [\\d.]+ [kM]B of 20 MB.*");
+                run("cluster", "status", "--json", at);
+                assertThat(output)
+                        .containsPattern("\"receiver\":\"2\",\"index\":\\d+,\"sentBytes\":\\d+,\"totalBytes\":20000");
+                assertThat(run("cluster", "remove", String.valueOf(learner.id()), at))
+                        .isZero();
+                awaitStatus(at, "(?s)(?!.*receives).*");
+            }
+        }
+    }
+
+    private void awaitStatus(String at, String pattern) throws InterruptedException {
+        do {
+            if (Thread.interrupted()) {
+                throw new InterruptedException(output);
+            }
+            run("cluster", "status", at);
+        } while (!output.matches(pattern));
+    }
+
+    @Test
+    void anApplicationHasThemAsItsOwn(@TempDir Path directory) throws Exception {
+        try (Raft<String, Long, Orders> raft = member(directory).start()) {
             raft.propose("two chairs").join();
             assertThat(run("cluster", "status", "--at", raft.raftAddress())).isZero();
             assertThat(run("cluster", "members", "--at", raft.raftAddress(), "--cluster-name", "default"))

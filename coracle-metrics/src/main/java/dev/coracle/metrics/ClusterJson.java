@@ -1,6 +1,7 @@
 package dev.coracle.metrics;
 
 import dev.coracle.MemberReport;
+import dev.coracle.SnapshotTransfer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -14,12 +15,15 @@ final class ClusterJson {
     static String of(String cluster, long self, boolean readOnly, List<MemberReport> reports, RecentHistory history) {
         ClusterHealth health = new ClusterHealth(reports);
         RecentHistory.Load load = history.load();
+        List<SnapshotTransfer> transfers =
+                reports.stream().flatMap(report -> report.transfers().stream()).toList();
         return "{\"self\":" + quoted(Long.toUnsignedString(self))
                 + ",\"cluster\":" + quoted(cluster)
                 + ",\"readOnly\":" + readOnly
                 + ",\"verdict\":" + verdict(health.verdict())
                 + ",\"members\":" + array(reports, report -> member(report, health))
                 + ",\"problems\":" + array(MemberReport.problems(reports), ClusterJson::quoted)
+                + ",\"transfers\":" + array(transfers, ClusterJson::transfer)
                 + ",\"entriesPerSecond\":" + Arrays.toString(load.entries())
                 + ",\"commitMicros\":" + Arrays.toString(load.commitMicros())
                 + ",\"events\":" + array(history.events(), ClusterJson::event) + "}";
@@ -49,6 +53,12 @@ final class ClusterJson {
                 + ",\"last\":" + report.lastIndex()
                 + ",\"snapshot\":" + report.snapshotIndex()
                 + ",\"usableBytes\":" + report.usableBytes() + "}";
+    }
+
+    private static String transfer(SnapshotTransfer transfer) {
+        return "{\"receiver\":" + quoted(Long.toUnsignedString(transfer.receiver()))
+                + ",\"sentBytes\":" + transfer.sentBytes()
+                + ",\"totalBytes\":" + transfer.totalBytes() + "}";
     }
 
     private static String event(RecentHistory.Event event) {

@@ -125,6 +125,14 @@ function showMember(card, member, stale) {
   setText(find('.address', card), member.address);
   setText(find('.condition', card), stale ? 'Unknown' : member.condition + tenure);
 
+  const transfer = data.transfers?.find(each => each.receiver === member.id);
+  find('.transfer', card).hidden = !transfer;
+  if (transfer) {
+    const {sentBytes, totalBytes} = transfer;
+    setText(find('.transfer span', card), `Receiving a snapshot: ${bytes(sentBytes)} of ${bytes(totalBytes)}`);
+    find('progress', card).value = sentBytes / (totalBytes || 1);
+  }
+
   const commit = Math.max(member.applied, ...data.members.map(each => each.commit));
   const facts = {
     applied: number(member.applied),

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.Member;
 import dev.coracle.MemberReport;
+import dev.coracle.SnapshotTransfer;
 import dev.coracle.node.Vitals;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -78,6 +79,13 @@ class ClusterHealthTest {
     }
 
     /** One report per word. Node 1 leads unless a word says otherwise. */
+    @Test
+    void thePageGetsTheProgressOfTransfers() {
+        assertThat(ClusterJson.of(
+                        "default", 2, false, List.of(report(1, "sends"), report(2, "ok")), new RecentHistory()))
+                .contains("\"transfers\":[{\"receiver\":\"2\",\"sentBytes\":30,\"totalBytes\":80}]");
+    }
+
     private static List<MemberReport> reports(String members) {
         List<MemberReport> reports = new ArrayList<>();
         for (String state : members.split(" ", -1)) {
@@ -109,7 +117,25 @@ class ClusterHealthTest {
             default -> Vitals.UNKNOWN;
         };
         String unready = state.equals("unready") ? "it is restoring a snapshot" : "";
+        List<SnapshotTransfer> transfers =
+                state.equals("sends") ? List.of(new SnapshotTransfer(2, 5, 30, 80)) : List.of();
         return new MemberReport(
-                member, silence, "", term, leader, Duration.ZERO, 5, 5, 5, 0, -1, warnings, unready, vitals, 0, 0);
+                member,
+                silence,
+                "",
+                term,
+                leader,
+                Duration.ZERO,
+                5,
+                5,
+                5,
+                0,
+                -1,
+                warnings,
+                unready,
+                vitals,
+                0,
+                0,
+                transfers);
     }
 }
