@@ -149,6 +149,10 @@ final class StoreRun implements SeedRun {
     private void settle() {
         users.finish();
         stage.recover(cluster.time().plus(Simulation.CALM).toNanos());
+        if (nemesis.done().containsKey(Fault.EMPTY_DISK)) {
+            // An emptied first member whose list has changed belongs to another cluster, to which these may be bound.
+            processes.killUnanswered();
+        }
         processes.connected().stream().limit(1).forEach(processes::kill);
         requireDeadHoldersGone();
         awaitNone(Invariant.LOCKS_BECOME_FREE, "keys stay in the queues of locks", users::abandonedKeys);
