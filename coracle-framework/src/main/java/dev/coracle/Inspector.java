@@ -4,6 +4,7 @@ import dev.coracle.codec.Dialect;
 import dev.coracle.codec.EtcdConfChangeCodec;
 import dev.coracle.internal.application.ApplicationCode;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.checkpoint.CheckpointStore;
 import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.StoredMembers;
 import dev.coracle.internal.raftify.RaftifyFormat;
@@ -196,8 +197,9 @@ public final class Inspector<C> {
         if (file == null || file.dialect() != Dialect.NATIVE || snapshot.index() == 0 || !location.hasSnapshots()) {
             return 0;
         }
-        try (SnapshotStore.Source source = FileSnapshotStore.forReading(disk, location.snapshots(), 0)
-                .open(0, new EntryId(snapshot.term(), snapshot.index()))) {
+        FileSnapshotStore snapshots = FileSnapshotStore.forReading(disk, location.snapshots(), 0);
+        try (SnapshotStore.Source source =
+                CheckpointStore.forReading(disk, snapshots).open(0, new EntryId(snapshot.term(), snapshot.index()))) {
             return SnapshotHead.read(source.data()).version();
         } catch (StorageException | IOException e) {
             notes.accept("the newest snapshot cannot be read: " + e.getMessage());
@@ -293,9 +295,11 @@ public final class Inspector<C> {
             line(
                     text,
                     "Its version",
-                    head == 1
-                            ? "1, which versions without sessions can read, too"
-                            : head + ", no way back before sessions");
+                    switch (head) {
+                        case 1 -> "1, which versions without sessions can read, too";
+                        case 2 -> "2, no way back before sessions";
+                        default -> head + ", a checkpoint of a state machine on disk";
+                    });
         }
         line(text, "First index", Long.toString(contents.firstIndex()));
         line(text, "Last index", contents.lastIndex() + ", term " + Long.toUnsignedString(contents.lastTerm()));

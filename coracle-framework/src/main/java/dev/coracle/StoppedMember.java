@@ -79,7 +79,7 @@ public final class StoppedMember implements AutoCloseable {
         this.world = world;
         this.directory = directory;
         this.file = file;
-        this.snapshots = streams(world, directory, snapshots);
+        this.snapshots = streams(world, snapshots);
         this.log = log;
         recovered = log.recover(GROUP);
         LogFormat format = NativeFormat.INSTANCE;
@@ -91,8 +91,8 @@ public final class StoppedMember implements AutoCloseable {
     }
 
     /** The snapshots with the files of their checkpoints, if they have any. */
-    private static SnapshotStore streams(World world, DataDirectory directory, FileSnapshotStore snapshots) {
-        return CheckpointStore.forStreams(new Checkpoints(world.disk(), directory.path(), snapshots));
+    private static SnapshotStore streams(World world, FileSnapshotStore snapshots) {
+        return CheckpointStore.forStreams(new Checkpoints(world.disk(), snapshots));
     }
 
     /** Reads the log behind the snapshot, a page at a time. */
@@ -183,7 +183,7 @@ public final class StoppedMember implements AutoCloseable {
             FileSnapshotStore snapshots = FileSnapshotStore.open(world.disk(), directory.snapshots(), GROUP);
             Version required;
             try (LogStore log = openLog(world.disk(), directory, snapshots, logStore)) {
-                required = fill(log, streams(world, directory, snapshots), reader);
+                required = fill(log, streams(world, snapshots), reader);
             }
             long clusterId = newClusterId(world);
             ClusterFile file = reader.head()

@@ -1,9 +1,11 @@
 package dev.coracle.internal.checkpoint;
 
+import dev.coracle.node.Disk;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.EntryId;
 import dev.coracle.raft.SnapshotMetadata;
+import dev.coracle.wal.FileSnapshotStore;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -40,6 +42,13 @@ public final class CheckpointStore implements SnapshotStore {
     /** The manifests alone. */
     public static SnapshotStore forNode(Checkpoints checkpoints) {
         return new CheckpointStore(checkpoints, false, (checkpoint, file, damage) -> {});
+    }
+
+    /** The manifests, for a process that has not locked the data directory and so must change nothing. */
+    public static SnapshotStore forReading(Disk disk, FileSnapshotStore snapshots) {
+        Checkpoints checkpoints = new Checkpoints(disk, snapshots);
+        checkpoints.close();
+        return forNode(checkpoints);
     }
 
     /** Whole streams, for a member that does not run. */

@@ -90,9 +90,10 @@ public final class Checkpoints implements AutoCloseable {
         }
     }
 
-    public Checkpoints(Disk disk, Path dataDirectory, FileSnapshotStore snapshots) {
+    /** The checkpoints beside a directory of snapshots. */
+    public Checkpoints(Disk disk, FileSnapshotStore snapshots) {
         this.disk = disk;
-        this.parent = new FileTree(disk, dataDirectory.resolve(NAME));
+        this.parent = new FileTree(disk, snapshots.directory().resolveSibling(NAME));
         this.snapshots = snapshots;
     }
 

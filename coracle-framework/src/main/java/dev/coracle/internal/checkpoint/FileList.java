@@ -20,7 +20,7 @@ import java.util.zip.CRC32C;
  * The files of a checkpoint. In a snapshot the list is one more section behind the head: a count, and then the name, size and
  * CRC-32C of each file. Invariant: no name leaves the checkpoint's directory, and no two collide.
  */
-public final class FileList {
+final class FileList {
     private static final String SECTION = "list of files";
     private static final int MAX_NAME_CHARS = 255;
     private static final int MIN_FILE_BYTES = Integer.BYTES + Long.BYTES + Integer.BYTES;
@@ -76,7 +76,7 @@ public final class FileList {
     }
 
     /** Reads the list from a snapshot whose head has been read. */
-    public static FileList read(InputStream snapshot) throws IOException {
+    static FileList read(InputStream snapshot) throws IOException {
         ByteReader in = new ByteReader(SnapshotHead.readSection(SECTION, snapshot));
         try {
             List<File> files = new ArrayList<>();
@@ -112,11 +112,7 @@ public final class FileList {
         return directories;
     }
 
-    public int count() {
-        return files.size();
-    }
-
-    public long totalBytes() {
+    long totalBytes() {
         return totalBytes;
     }
 

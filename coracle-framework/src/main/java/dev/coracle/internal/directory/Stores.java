@@ -66,7 +66,7 @@ public record Stores(
         if (!(settings.applied instanceof DiskStateMachine<?, ?> onDisk)) {
             return ofStreams(snapshots, machine, log);
         }
-        Checkpoints checkpoints = new Checkpoints(world.disk(), directory.path(), snapshots);
+        Checkpoints checkpoints = new Checkpoints(world.disk(), snapshots);
         DiskMachine diskMachine = new DiskMachine(onDisk, world.disk(), directory.path(), checkpoints, stop);
         return new Stores(
                 CheckpointStore.forNode(checkpoints),

@@ -108,7 +108,7 @@ class EncodingsTest {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         new SnapshotHead(table(), Sessions.none(), HashChain.Point.BEGIN).write(out);
         byte[] bytes = out.toByteArray();
-        bytes[11]++;
+        bytes[11] = 4;
         assertThatThrownBy(() -> SnapshotHead.read(new ByteArrayInputStream(bytes)))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("update this node");

@@ -26,9 +26,10 @@ class SnapshotVersionTest {
     private static final int VERSION_OFFSET = 8;
 
     private static Replica<String, Long> replica(boolean olderMembers) {
+        Journal journal = new Journal();
         return new Replica<>(
-                new Journal(),
-                MachineSnapshots.ofStreams(new Journal()),
+                journal,
+                MachineSnapshots.ofStreams(journal),
                 Codec.utf8(),
                 Codec.int64(),
                 null,

@@ -1,0 +1,388 @@
+package dev.coracle.internal.checkpoint;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.coracle.Cluster;
+import dev.coracle.Codec;
+import dev.coracle.Internals;
+import dev.coracle.Journal;
+import dev.coracle.Raft;
+import dev.coracle.RaftBuilder;
+import dev.coracle.StartException;
+import dev.coracle.StateMachine;
+import dev.coracle.StoppedMember;
+import dev.coracle.codec.Dialect;
+import dev.coracle.internal.state.SnapshotHead;
+import dev.coracle.node.FileDisk;
+import dev.coracle.node.SnapshotStore;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.EntryId;
+import dev.coracle.wal.FileSnapshotStore;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.stream.Stream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipInputStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Members whose machines are on disk, over real files and the loopback. */
+class DiskMachineTest {
+    @TempDir
+    Path root;
+
+    private final Map<String, String> addresses = new HashMap<>();
+    private final List<Raft<?, ?, ?>> started = new ArrayList<>();
+
+    /** Keeps the snapshots of {@link Journal}. */
+    private static final class MovingJournal extends FileJournal {
+        @Override
+        public PinnedState snapshot() {
+            Journal old = new Journal();
+            lines.forEach(old::apply);
+            return old.snapshot();
+        }
+
+        @Override
+        public void restore(InputStream in) throws IOException {
+            Journal old = new Journal();
+            old.restore(in);
+            lines.addAll(old.lines());
+        }
+    }
+
+    @AfterEach
+    void stop() {
+        started.forEach(Raft::close);
+    }
+
+    private <S extends StateMachine<String, Long>> RaftBuilder<String, Long, S> builder(String name, S machine) {
+        return Raft.builder(machine, Codec.utf8(), Codec.int64())
+                .raftAddress(addresses.computeIfAbsent(
+                        name, absent -> Cluster.freeAddresses(1).get(0)))
+                .dataDirectory(root.resolve(name))
+                .tickInterval(Duration.ofMillis(20))
+                .requestTimeout(Cluster.PATIENCE)
+                .catchUpEntries(0)
+                .segmentBytes(64 << 10);
+    }
+
+    /** Member {@code a} founds the cluster, and the others join it. */
+    private <S extends StateMachine<String, Long>> Raft<String, Long, S> start(String name, S machine)
+            throws StartException, StorageException {
+        RaftBuilder<String, Long, S> builder = builder(name, machine);
+        boolean joins = !name.equals("a") && !Files.exists(root.resolve(name).resolve("cluster"));
+        Raft<String, Long, S> raft = (joins ? builder.join(addresses.get("a")) : builder).start();
+        started.add(raft);
+        return raft;
+    }
+
+    /** Member {@code a}, with the lines "one" and "two" in a segment each. */
+    private <S extends FileJournal> Raft<String, Long, S> startWithTwoSegments(S machine) throws Exception {
+        Raft<String, Long, S> raft = start("a", machine);
+        // After that the leader appends nothing by itself.
+        Cluster.until(
+                "the switch", () -> Internals.engine(raft).replica().required().level() == 4);
+        for (String line : List.of("one", "two")) {
+            raft.propose(line).join();
+            raft.snapshot().join();
+        }
+        Cluster.until("one checkpoint", () -> checkpoints("a").size() == 1);
+        return raft;
+    }
+
+    private List<Path> checkpoints(String name) {
+        try (Stream<Path> all = Files.list(root.resolve(name).resolve("checkpoints"))) {
+            return all.toList();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private Path checkpointFile(String file) {
+        return checkpoints("a").get(0).resolve(file);
+    }
+
+    private static List<String> lines(Raft<String, Long, ? extends FileJournal> raft) {
+        return raft.read(FileJournal::lines).join();
+    }
+
+    /** Changes a file's first byte as a failing medium does, without a trace in its attributes. */
+    private static void rot(Path file) throws IOException {
+        Files.write(file, new byte[] {'1'}, StandardOpenOption.WRITE);
+        Files.setLastModifiedTime(file, FileTime.fromMillis(0));
+    }
+
+    private FileSnapshotStore snapFiles(String name) {
+        return FileSnapshotStore.forReading(new FileDisk(), root.resolve(name).resolve("snap"), 0);
+    }
+
+    private boolean newestIsCheckpoint(String name) throws Exception {
+        FileSnapshotStore files = snapFiles(name);
+        try (SnapshotStore.Source source = files.open(0, files.list(0).get(0))) {
+            return SnapshotHead.read(source.data()).checkpoint();
+        }
+    }
+
+    @Test
+    void aRestartLinksTheCheckpointAndAppliesOnlyWhatFollows() throws Exception {
+        FileJournal machine = new FileJournal();
+        try (var raft = startWithTwoSegments(machine)) {
+            raft.propose("three").join();
+        }
+        Files.writeString(root.resolve("a/state/leftover"), "");
+        Files.createDirectories(root.resolve("a/checkpoints/0000000000000063-1.tmp/half"));
+
+        assertThat(lines(start("a", machine))).containsExactly("one", "two", "three");
+
+        assertThat(machine.applied).isEqualTo(4);
+        assertThat(machine.calls).containsExactly("open on apply", "close on apply", "open on apply");
+        assertThat(checkpoints("a")).hasSize(1);
+        assertThat(root.resolve("a/state/leftover")).doesNotExist();
+        assertThat(Files.isSameFile(checkpointFile("segments/0"), root.resolve("a/state/segments/0")))
+                .isTrue();
+        assertThat(Files.isSameFile(checkpointFile("count"), root.resolve("a/state/count")))
+                .isFalse();
+    }
+
+    @Test
+    void aNewMemberGetsTheFilesAndDigestsAreCompared() throws Exception {
+        var a = startWithTwoSegments(new FileJournal());
+        FileJournal machine = new FileJournal();
+        var b = start("b", machine);
+
+        assertThat(lines(b)).containsExactly("one", "two");
+        assertThat(machine.applied).isZero();
+        assertThat(a.verify(Cluster.PATIENCE).join().digests()).hasSize(2);
+
+        b.read(state -> state.lines.set(0, "other")).join();
+        assertThat(a.verify(Cluster.PATIENCE).join().differing()).hasSize(2);
+
+        machine.offersDigest = false;
+        assertThat(a.verify(Cluster.PATIENCE).join().problems())
+                .containsExactly("node 2 cannot be compared: its DiskStateMachine does not implement digest()");
+    }
+
+    @Test
+    void backupsOfRunningAndStoppedMembersAreRestored() throws Exception {
+        ByteArrayOutputStream running = new ByteArrayOutputStream();
+        ByteArrayOutputStream stopped = new ByteArrayOutputStream();
+        try (var raft = startWithTwoSegments(new FileJournal())) {
+            raft.backup(running);
+            raft.propose("three").join();
+        }
+        try (StoppedMember member = StoppedMember.open(root.resolve("a"))) {
+            member.backup(stopped);
+            member.beginNewCluster();
+        }
+        StoppedMember.restore(new ByteArrayInputStream(running.toByteArray()), root.resolve("b"));
+        StoppedMember.restore(new ByteArrayInputStream(stopped.toByteArray()), root.resolve("c"));
+
+        assertThat(lines(start("a", new FileJournal()))).containsExactly("one", "two", "three");
+        assertThat(lines(start("b", new FileJournal()))).containsExactly("one", "two");
+        assertThat(lines(start("c", new FileJournal()))).containsExactly("one", "two", "three");
+        assertThat(checkpoints("c")).hasSize(1);
+    }
+
+    @Test
+    void aFailedCheckpointCostsOnlyThatSnapshot() throws Exception {
+        FileJournal machine = new FileJournal();
+        var raft = startWithTwoSegments(machine);
+        machine.checkpointFailure = new IOException("No space left on device");
+        raft.propose("three").join();
+
+        assertThatThrownBy(() -> raft.snapshot().join())
+                .hasMessageContaining("checkpoint failed")
+                .hasMessageContaining("No space left on device");
+
+        assertThat(checkpoints("a")).hasSize(1);
+        machine.checkpointFailure = null;
+        raft.snapshot().join();
+        raft.close();
+        assertThat(lines(start("a", new FileJournal()))).containsExactly("one", "two", "three");
+    }
+
+    @Test
+    void aMissingOrDamagedFileRefusesTheStartUntilItIsBack() throws Exception {
+        startWithTwoSegments(new FileJournal()).close();
+        Path segment = checkpointFile("segments/0");
+        Path count = checkpointFile("count");
+
+        Files.writeString(segment, "six\n");
+        assertRefused(segment + " does not match its checksum");
+        Files.writeString(segment, "");
+        assertRefused(segment + " has 0 bytes instead of 4");
+        Files.delete(segment);
+        assertRefused(segment + " is missing");
+        Files.writeString(segment, "one\n");
+        rot(count);
+        assertRefused(count + " does not match its checksum");
+        Files.writeString(count, "2");
+
+        assertThat(lines(start("a", new FileJournal()))).containsExactly("one", "two");
+    }
+
+    private void assertRefused(String text) {
+        assertThatThrownBy(() -> start("a", new FileJournal()))
+                .isInstanceOf(StorageException.class)
+                .hasMessageContaining(text)
+                .hasMessageContaining("join again");
+    }
+
+    @Test
+    void rotInAFileThatTheMachineUsesStopsTheSenderForGood() throws Exception {
+        var raft = startWithTwoSegments(new FileJournal());
+        rot(checkpointFile("segments/0"));
+
+        assertThatThrownBy(() -> raft.backup(OutputStream.nullOutputStream()))
+                .hasMessageContaining("segments/0 does not match its checksum");
+
+        assertThat(raft.stopped().join().text()).contains("segments/0 does not match its checksum");
+        assertRefused("segments/0 is missing");
+    }
+
+    @Test
+    void rotInACopyIsMendedByTheNextCheckpoint() throws Exception {
+        var raft = startWithTwoSegments(new FileJournal());
+        rot(checkpointFile("count"));
+
+        assertThatThrownBy(() -> raft.backup(OutputStream.nullOutputStream()))
+                .hasMessageContaining("count does not match its checksum");
+
+        assertThat(lines(start("b", new FileJournal()))).containsExactly("one", "two");
+        assertThat(raft.stopped()).isNotDone();
+    }
+
+    @Test
+    void aMachineThatWritesToALinkedFileIsStopped() throws Exception {
+        var raft = startWithTwoSegments(new FileJournal());
+        Files.writeString(root.resolve("a/state/segments/0"), "six\n");
+        raft.propose("three").join();
+
+        var unused = raft.snapshot();
+
+        assertThat(raft.stopped().join().text()).contains("segments/0 was modified", "neverChanges");
+    }
+
+    @Test
+    void aPinnedStateEndsBeforeItsMachineIsClosed() throws Exception {
+        CountDownLatch writing = new CountDownLatch(1);
+        FileJournal machine = new FileJournal() {
+            @Override
+            public Optional<PinnedState> digest() {
+                return Optional.of(out -> {
+                    try {
+                        while (true) {
+                            out.write(0);
+                            writing.countDown();
+                        }
+                    } finally {
+                        calls.add("written");
+                    }
+                });
+            }
+        };
+        var raft = start("a", machine);
+        var unused = raft.verify(Cluster.PATIENCE);
+        writing.await();
+
+        raft.close();
+
+        assertThat(machine.calls).containsExactly("open on apply", "written", "close on apply");
+    }
+
+    @Test
+    void anApplicationMovesFromTheHeapByARollingUpgrade() throws Exception {
+        var a = start("a", new Journal());
+        a.propose("one").join();
+        a.snapshot().join();
+        var b = start("b", new Journal());
+        a.close();
+        var moved = start("a", new MovingJournal());
+        moved.propose("two").join();
+        moved.snapshot().join();
+        assertThat(newestIsCheckpoint("a")).isFalse();
+        assertThat(moved.verify(Cluster.PATIENCE).join().problems()).isEmpty();
+
+        b.close();
+        var last = start("b", new MovingJournal());
+        Cluster.until("a checkpoint", () -> {
+            last.snapshot().join();
+            return Files.exists(root.resolve("b/checkpoints"));
+        });
+
+        last.close();
+        assertThatThrownBy(() -> start("b", new Journal()))
+                .isInstanceOf(StartException.class)
+                .hasMessageContaining("the cluster requires Coracle level 4 (a DiskStateMachine)");
+        assertThat(lines(start("b", new FileJournal()))).containsExactly("one", "two");
+        assertThat(newestIsCheckpoint("b")).isTrue();
+        assertThatThrownBy(() -> start("c", new Journal())).hasMessageContaining("a DiskStateMachine");
+    }
+
+    /** A member without checkpoints stores a received stream whole, and then stops. */
+    @Test
+    void aStreamThatWasStoredWholeIsUnpacked() throws Exception {
+        startWithTwoSegments(new FileJournal()).close();
+        FileSnapshotStore files = snapFiles("a");
+        EntryId id = files.list(0).get(0);
+        try (var source = CheckpointStore.forStreams(new Checkpoints(new FileDisk(), files))
+                        .open(0, id);
+                var sink = files.create(0, source.metadata())) {
+            source.data().transferTo(sink.data());
+            sink.commit();
+        }
+        assertThat(checkpoints("a")).isEmpty();
+
+        assertThat(lines(start("a", new FileJournal()))).containsExactly("one", "two");
+        assertThat(lines(start("b", new FileJournal()))).containsExactly("one", "two");
+    }
+
+    @Test
+    void whatCannotWorkIsRefused() throws Exception {
+        assertThatThrownBy(Raft.builder(new FileJournal(), Codec.utf8(), Codec.int64())
+                        .raftAddress("127.0.0.1:0")
+                        .inMemory()::start)
+                .hasMessage("inMemory: true must not be given with a DiskStateMachine, which needs dataDirectory");
+        assertThatThrownBy(builder("a", new FileJournal()).dialect(Dialect.RAFT_RS)::start)
+                .hasMessageContaining("needs the native dialect");
+        FileJournal shared = new FileJournal();
+        start("a", shared);
+        assertThatThrownBy(builder("b", shared)::start).hasMessageContaining("that member still runs");
+    }
+
+    /** The archive has a data directory and a backup, as the first version with checkpoints wrote them. */
+    @Test
+    void theFirstCheckpointsAreStillRead() throws Exception {
+        try (ZipInputStream zip = new ZipInputStream(getClass().getResourceAsStream("head-3.zip"))) {
+            for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
+                Path file = root.resolve(entry.getName());
+                Files.createDirectories(file.getParent());
+                Files.copy(zip, file);
+            }
+        }
+        try (InputStream backup = Files.newInputStream(root.resolve("backup"))) {
+            StoppedMember.restore(backup, root.resolve("b"));
+        }
+
+        assertThat(lines(start("a", new FileJournal()))).containsExactly("one", "two", "three");
+        assertThat(lines(start("b", new FileJournal()))).containsExactly("one", "two");
+    }
+}
