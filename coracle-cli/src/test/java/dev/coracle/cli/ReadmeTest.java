@@ -54,6 +54,21 @@ class ReadmeTest {
                 }
             """;
 
+    private static final String ON_DISK = """
+            import static java.nio.charset.StandardCharsets.UTF_8;
+
+            import dev.coracle.*;
+            import dev.coracle.rocksdb.*;
+
+            public final class Guide {
+                public static void main(String[] arguments) throws Exception {
+                    String address = "127.0.0.1:0";
+                    java.nio.file.Path data = java.nio.file.Path.of("data");
+                    %s
+                }
+            }
+            """;
+
     @Test
     void theProgramCountsAndWaits(@TempDir Path folder) throws Exception {
         List<String> compiler = new ArrayList<>(List.of("-proc:none", "-d", folder.toString()));
@@ -99,12 +114,24 @@ class ReadmeTest {
                 members.append("static void example%d() throws Exception {%n%s}%n".formatted(number, example));
             }
         }
-        Path source = folder.resolve("Guide.java");
-        Files.writeString(source, APPLICATION.formatted(calls) + members + "}");
+        runGuide(APPLICATION.formatted(calls) + members + "}", folder);
+    }
+
+    @Test
+    void theExampleOnDiskRuns(@TempDir Path folder) throws Exception {
+        Matcher code = CODE.matcher(Files.readString(ROOT.resolve("docs/guide/disk-state.md")));
+        assertThat(code.find()).isTrue();
+        runGuide(ON_DISK.formatted(code.group(1)), folder);
+        assertThat(folder.resolve("data/state/CURRENT")).exists();
+    }
+
+    private static void runGuide(String text, Path folder) throws Exception {
+        Path source = Files.writeString(folder.resolve("Guide.java"), text);
         assertThat(ToolProvider.getSystemJavaCompiler()
                         .run(null, null, null, "-proc:none", "-d", folder.toString(), source.toString()))
                 .isZero();
         Process program = new ProcessBuilder(ThisProgram.command(ThisProgram.SMALL, classPath(folder), "Guide"))
+                .directory(folder.toFile())
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
