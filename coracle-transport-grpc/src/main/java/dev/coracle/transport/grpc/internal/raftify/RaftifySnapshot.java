@@ -58,9 +58,10 @@ public final class RaftifySnapshot extends OutgoingSnapshot {
         ClientCall<Payload, byte[]> newCall = channel.newCall(
                 RaftServiceMethods.SEND_WHEN_READY.client, CallOptions.DEFAULT.withExecutor(resources.disk()));
         Attempt attempt = new Attempt(from, target, channel, newCall);
-        call = newCall;
         newCall.start(attempt, new Metadata());
         newCall.request(2);
+        // Only now may other threads cancel the call: gRPC's calls are not thread-safe while they start.
+        call = newCall;
         String reason = cancelReason();
         if (reason != null) {
             newCall.cancel(reason, null);
