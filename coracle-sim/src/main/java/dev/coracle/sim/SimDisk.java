@@ -109,6 +109,7 @@ public final class SimDisk {
 
     private long capacityBytes = Long.MAX_VALUE;
     private long usedBytes;
+    private boolean hardLinks = true;
     /** How often all processes ended. */
     private int crashes;
 
@@ -130,6 +131,7 @@ public final class SimDisk {
         original.unsynced.forEach(item -> unsynced.add(item.copy(node -> copy(node, copies))));
         capacityBytes = original.capacityBytes;
         usedBytes = original.usedBytes;
+        hardLinks = original.hardLinks;
         processes = original.processes;
         modifications = original.modifications;
     }
@@ -197,6 +199,11 @@ public final class SimDisk {
                 throw new PowerOffException();
             }
         };
+    }
+
+    /** Sets whether {@link Disk#link} is supported, as it is at first. A crash does not change this. */
+    public synchronized void setHardLinks(boolean supported) {
+        hardLinks = supported;
     }
 
     /** Limits the bytes of all files together. */
@@ -716,6 +723,9 @@ public final class SimDisk {
         public void link(Path existing, Path name) throws IOException {
             synchronized (SimDisk.this) {
                 fault.before(Operation.LINK, name);
+                if (!hardLinks) {
+                    throw new IOException(name + ": Operation not supported");
+                }
                 if (!(find(existing) instanceof FileNode file)) {
                     throw new NoSuchFileException(existing.toString());
                 }
