@@ -1,6 +1,7 @@
 package dev.coracle.junit;
 
 import dev.coracle.Codec;
+import dev.coracle.DiskStateMachine;
 import dev.coracle.Member;
 import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
@@ -24,7 +25,8 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
  * Gives a test a cluster of three members that replicate its state machine. The members run in the process of the test,
- * keep everything in memory, and listen on free ports of the loopback interface.
+ * keep everything in memory, and listen on free ports of the loopback interface. Members with a {@link DiskStateMachine} get
+ * temporary data directories instead, which are removed afterwards.
  *
  * <pre>{@code
  * class CounterTest {
@@ -51,6 +53,9 @@ public final class RaftClusterExtension<C, R extends @Nullable Object, S extends
         implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback, AfterAllCallback {
     private static final int SIZE = 3;
 
+    /** Segments of the log are allocated in advance, and a test fills few. */
+    private static final int SEGMENT_BYTES = 1 << 20;
+
     /** Enough for a request on a busy machine. */
     static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(20);
 
@@ -58,6 +63,7 @@ public final class RaftClusterExtension<C, R extends @Nullable Object, S extends
     private final Codec<C> commands;
     private final Codec<R> results;
     private final List<Raft<C, R, S>> members = new CopyOnWriteArrayList<>();
+    private final TemporaryDirectory files = new TemporaryDirectory();
     private Consumer<? super RaftBuilder<C, R, S>> settings = builder -> {};
 
     /** How many classes and tests that use the cluster have begun and not ended; it runs while there is one. */
@@ -134,7 +140,7 @@ public final class RaftClusterExtension<C, R extends @Nullable Object, S extends
     }
 
     /**
-     * Starts a member in the place of one that was stopped. A member in memory has lost everything when it stops, so the new
+     * Starts a member in the place of one that was stopped. A member here has lost everything when it stops, so the new
      * one has another id and gets the state from the others, of which a majority must run.
      *
      * @param stopped the member whose place is taken
@@ -160,7 +166,8 @@ public final class RaftClusterExtension<C, R extends @Nullable Object, S extends
 
     /**
      * Asserts that the snapshot after each of these commands is complete, is not affected by later commands, and replaces
-     * the state of the machine that restores it. Uses new machines, and leaves the cluster as it is.
+     * the state of the machine that restores it. Uses new machines, and leaves the cluster as it is. Of a {@link
+     * DiskStateMachine} it checks the checkpoints.
      *
      * @param state returns a machine's whole state, as a value with {@code equals}; it need not be a copy
      * @param script a few commands that add, change and remove every part of the state; the n-th is applied with index n,
@@ -182,11 +189,16 @@ public final class RaftClusterExtension<C, R extends @Nullable Object, S extends
     }
 
     private Raft<C, R, S> start(Consumer<RaftBuilder<C, R, S>> mode) throws Exception {
-        RaftBuilder<C, R, S> builder = Raft.builder(machines.get(), commands, results)
+        S machine = machines.get();
+        RaftBuilder<C, R, S> builder = Raft.builder(machine, commands, results)
                 .raftAddress("127.0.0.1:0")
-                .inMemory()
                 .tickInterval(Duration.ofMillis(40))
                 .requestTimeout(REQUEST_TIMEOUT);
+        if (machine instanceof DiskStateMachine) {
+            builder.dataDirectory(files.newName()).segmentBytes(SEGMENT_BYTES);
+        } else {
+            builder.inMemory();
+        }
         mode.accept(builder);
         settings.accept(builder);
         Raft<C, R, S> started = builder.start();
@@ -206,6 +218,7 @@ public final class RaftClusterExtension<C, R extends @Nullable Object, S extends
     private synchronized void end() {
         if (--users == 0) {
             members.forEach(this::stop);
+            files.close();
         }
     }
 

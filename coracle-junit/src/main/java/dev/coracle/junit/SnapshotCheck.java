@@ -2,11 +2,12 @@ package dev.coracle.junit;
 
 import dev.coracle.Codec;
 import dev.coracle.CommandRefusedException;
+import dev.coracle.DiskStateMachine;
 import dev.coracle.EntryInfo;
 import dev.coracle.StateMachine;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
-import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
@@ -21,12 +22,23 @@ import org.jspecify.annotations.Nullable;
  * states may be written differently, and incomplete snapshots are often equal.
  */
 final class SnapshotCheck<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
-    private static final String INCOMPLETE =
-            "is incomplete: writeTo must write the whole state and flush its own buffers, and restore must read all of it";
-    private static final String NOT_PINNED =
-            "is not pinned: snapshot() must copy whatever later commands modify, since writeTo runs after them";
-    private static final String NOT_REPLACING =
-            "does not replace an existing state: restore must discard everything that the machine had";
+    /** How a failure of each check is explained. */
+    private record Mistakes(String incomplete, String notPinned, String notReplacing) {}
+
+    private interface Step {
+        void run(DiskMachines disks) throws Exception;
+    }
+
+    private static final Mistakes OF_SNAPSHOTS = new Mistakes(
+            "is incomplete: writeTo must write the whole state and flush its own buffers, and restore must read all of it",
+            "is not pinned: snapshot() must copy whatever later commands modify, since writeTo runs after them",
+            "does not replace an existing state: restore must discard everything that the machine had");
+    private static final Mistakes OF_CHECKPOINTS = new Mistakes(
+            "is incomplete: checkpoint must save all that was applied, also what is still in memory, and open must load all of it",
+            "is changed by later commands: checkpoint must copy, and not link, the files that the engine writes again",
+            "does not replace an existing state: open must reset everything that the machine keeps on the heap");
+    private static final String WRONGLY_LINKED =
+            "is changed by the machine that opens it: neverChanges must be false for the files that the engine writes again";
 
     private final Supplier<? extends S> machines;
     private final Codec<C> codec;
@@ -44,48 +56,100 @@ final class SnapshotCheck<C, R extends @Nullable Object, S extends StateMachine<
     /** Each check relies on those before it, so that a failure names the right mistake. */
     void run() {
         int all = commands.size();
-        requireSameFrom(
-                0,
-                after(0),
-                "two machines differ without any snapshot: apply must be deterministic,"
-                        + " and the compared state must implement equals");
-        Object initial = state.apply(after(0));
-        if (counts().allMatch(count -> Objects.deepEquals(initial, state.apply(after(count))))) {
-            throw new IllegalArgumentException("commands: none of the " + all + " changes the state " + text(initial)
-                    + "; pass commands that do, and make sure that each machine has a state of its own");
+        Mistakes mistakes;
+        try (DiskMachines disks = new DiskMachines()) {
+            S first = after(0, disks);
+            mistakes = first instanceof DiskStateMachine ? OF_CHECKPOINTS : OF_SNAPSHOTS;
+            requireSameFrom(
+                    0,
+                    first,
+                    disks,
+                    "two machines differ without any snapshot: apply must be deterministic,"
+                            + " and the compared state must implement equals");
+            requireChange(disks);
+        } catch (RuntimeException e) {
+            throw e;
+        } catch (Exception e) {
+            throw new AssertionError("a machine cannot be opened or closed: " + e, e);
         }
-        counts().forEach(count -> check(count, count, 0, INCOMPLETE));
-        counts().forEach(count -> check(count, all, 0, NOT_PINNED));
-        counts().forEach(count -> check(count, count, Math.max(0, count - 1), NOT_REPLACING));
+        counts().forEach(count -> check(count, count, 0, mistakes.incomplete));
+        counts().forEach(count -> check(count, all, 0, mistakes.notPinned));
+        counts().forEach(count -> check(count, count, Math.max(0, count - 1), mistakes.notReplacing));
         // Leaves something to discard even if no command removes anything.
-        counts().forEach(count -> check(count, count, all, NOT_REPLACING));
+        counts().forEach(count -> check(count, count, all, mistakes.notReplacing));
+        if (mistakes.equals(OF_CHECKPOINTS)) {
+            counts().forEach(this::checkLinks);
+        }
     }
 
     private IntStream counts() {
         return IntStream.rangeClosed(0, commands.size());
     }
 
+    private void requireChange(DiskMachines disks) throws Exception {
+        Object initial = state.apply(after(0, disks));
+        S machine = after(0, disks);
+        for (int position = 0; position < commands.size(); position++) {
+            apply(machine, position);
+            if (!Objects.deepEquals(initial, state.apply(machine))) {
+                return;
+            }
+        }
+        throw new IllegalArgumentException("commands: none of the " + commands.size() + " changes the state "
+                + text(initial) + "; pass commands that do, and make sure that each machine has a state of its own");
+    }
+
     /** Pins, writes and restores a snapshot, each on a machine that has applied the given number of commands. */
     private void check(int pinnedAfter, int writtenAfter, int restoredAfter, String mistake) {
         String failure = "the snapshot after command " + pinnedAfter + " " + mistake;
-        S source = after(pinnedAfter);
-        S target = after(restoredAfter);
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        try {
-            try (StateMachine.PinnedState pinned = source.snapshot()) {
-                IntStream.range(pinnedAfter, writtenAfter).forEach(position -> apply(source, position));
-                pinned.writeTo(bytes);
+        step(failure, disks -> {
+            S source = after(pinnedAfter, disks);
+            S target = after(restoredAfter, disks);
+            Runnable goOn =
+                    () -> IntStream.range(pinnedAfter, writtenAfter).forEach(position -> apply(source, position));
+            if (source instanceof DiskStateMachine<?, ?> onDisk) {
+                Path checkpoint = disks.checkpoint(onDisk);
+                goOn.run();
+                // An engine may write to its files only when it flushes.
+                disks.checkpoint(onDisk);
+                disks.install((DiskStateMachine<?, ?>) target, checkpoint);
+            } else {
+                ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+                try (StateMachine.PinnedState pinned = source.snapshot()) {
+                    goOn.run();
+                    pinned.writeTo(bytes);
+                }
+                target.restore(new ByteArrayInputStream(bytes.toByteArray()));
             }
-            target.restore(new ByteArrayInputStream(bytes.toByteArray()));
-            requireSameFrom(pinnedAfter, target, failure);
-        } catch (IOException | RuntimeException e) {
+            requireSameFrom(pinnedAfter, target, disks, failure);
+        });
+    }
+
+    /** Opens a checkpoint twice, as a member that restarts: the first run must not have changed it. */
+    private void checkLinks(int count) {
+        String failure = "the snapshot after command " + count + " " + WRONGLY_LINKED;
+        step(failure, disks -> {
+            Path checkpoint = disks.checkpoint((DiskStateMachine<?, ?>) after(count, disks));
+            for (int run = 0; run < 2; run++) {
+                S machine = after(0, disks);
+                disks.install((DiskStateMachine<?, ?>) machine, checkpoint);
+                requireSameFrom(count, machine, disks, failure);
+                disks.checkpoint((DiskStateMachine<?, ?>) machine);
+            }
+        });
+    }
+
+    private static void step(String failure, Step step) {
+        try (DiskMachines disks = new DiskMachines()) {
+            step.run(disks);
+        } catch (Exception e) {
             throw new AssertionError(failure + "\nThe machine threw " + e, e);
         }
     }
 
     /** Also compares after each remaining command, which reveals lost parts that the compared state does not show. */
-    private void requireSameFrom(int count, S machine, String failure) {
-        S reference = after(count);
+    private void requireSameFrom(int count, S machine, DiskMachines disks, String failure) throws Exception {
+        S reference = after(count, disks);
         for (int applied = count; applied <= commands.size(); applied++) {
             Object expected = state.apply(reference);
             Object actual = state.apply(machine);
@@ -100,8 +164,9 @@ final class SnapshotCheck<C, R extends @Nullable Object, S extends StateMachine<
         }
     }
 
-    private S after(int count) {
+    private S after(int count, DiskMachines disks) throws Exception {
         S machine = machines.get();
+        disks.open(machine);
         IntStream.range(0, count).forEach(position -> apply(machine, position));
         return machine;
     }

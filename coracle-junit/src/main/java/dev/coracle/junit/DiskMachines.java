@@ -1,0 +1,66 @@
+package dev.coracle.junit;
+
+import dev.coracle.DiskStateMachine;
+import dev.coracle.StateMachine;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Opens machines on disk as a member does, for one step of a {@link SnapshotCheck}. Closing it closes them and removes their files. */
+@SuppressWarnings("try") // A machine's close may throw anything.
+final class DiskMachines implements AutoCloseable {
+    private final TemporaryDirectory files = new TemporaryDirectory();
+    private final List<DiskStateMachine<?, ?>> open = new ArrayList<>();
+
+    /** Opens a machine on an empty directory, unless it is on the heap. */
+    void open(StateMachine<?, ?> machine) throws Exception {
+        if (machine instanceof DiskStateMachine<?, ?> onDisk) {
+            onDisk.open(Files.createDirectory(files.newName()));
+            open.add(onDisk);
+        }
+    }
+
+    Path checkpoint(DiskStateMachine<?, ?> machine) throws Exception {
+        Path target = files.newName();
+        machine.checkpoint(target);
+        return target;
+    }
+
+    /** Closes an open machine, and opens it on the files of a checkpoint. */
+    void install(DiskStateMachine<?, ?> machine, Path checkpoint) throws Exception {
+        open.removeIf(each -> each == machine);
+        machine.close();
+        machine.open(fill(machine, checkpoint));
+        open.add(machine);
+    }
+
+    private Path fill(DiskStateMachine<?, ?> machine, Path checkpoint) throws IOException {
+        Path directory = Files.createDirectory(files.newName());
+        try (Stream<Path> paths = Files.walk(checkpoint)) {
+            for (Path file : paths.filter(Files::isRegularFile).toList()) {
+                String name = checkpoint.relativize(file).toString().replace(File.separatorChar, '/');
+                Path target = directory.resolve(name);
+                Files.createDirectories(target.getParent());
+                if (machine.neverChanges(name)) {
+                    Files.createLink(target, file);
+                } else {
+                    Files.copy(file, target);
+                }
+            }
+        }
+        return directory;
+    }
+
+    @Override
+    public void close() throws Exception {
+        try (files) {
+            for (DiskStateMachine<?, ?> machine : open) {
+                machine.close();
+            }
+        }
+    }
+}

@@ -1,0 +1,38 @@
+package dev.coracle.junit;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** A directory for the files of machines on disk. It is created when it is first needed, and removed by {@link #close}. */
+final class TemporaryDirectory implements AutoCloseable {
+    private @Nullable Path root;
+    private int names;
+
+    /** Returns a path in it that does not exist. */
+    synchronized Path newName() throws IOException {
+        if (root == null) {
+            root = Files.createTempDirectory("coracle-junit-");
+        }
+        return root.resolve(String.valueOf(names++));
+    }
+
+    @Override
+    public synchronized void close() {
+        if (root == null) {
+            return;
+        }
+        try (Stream<Path> paths = Files.walk(root)) {
+            root = null;
+            for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
+                Files.delete(path);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}
