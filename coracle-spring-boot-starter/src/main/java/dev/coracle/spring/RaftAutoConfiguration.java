@@ -32,6 +32,11 @@ import org.springframework.core.env.Environment;
 @EnableConfigurationProperties(RaftProperties.class)
 public class RaftAutoConfiguration {
     @Bean
+    static DiskMachineBeans coracleDiskMachines() {
+        return new DiskMachineBeans();
+    }
+
+    @Bean
     ListenerBeans coracleListeners(ObjectProvider<RaftListener> listeners) {
         return new ListenerBeans(listeners);
     }
