@@ -44,6 +44,9 @@ final class SimulateCommand implements Callable<Integer> {
             description = "Simulates a store, with processes that use its locks, elections, maps and counters.")
     private boolean store;
 
+    @Option(names = "--disk", description = "Simulates state machines on disk, with the faults of their checkpoints.")
+    private boolean disk;
+
     @Option(names = "--seed", paramLabel = "S", description = "The first seed. Default: ${DEFAULT-VALUE}.")
     private long first = 1;
 
@@ -99,8 +102,11 @@ final class SimulateCommand implements Callable<Integer> {
         require(count == null || count > 0, "--seeds: " + count + " must be greater than 0");
         require(minutes == null || minutes > 0, "--minutes: " + minutes + " must be greater than 0");
         require(nodes >= 0 && nodes <= 9, "--nodes: " + nodes + " must be from 1 to 9");
-        Simulation<?, ?, ?> simulation =
-                (store ? Simulation.ofSharedStructures() : Simulation.ofRegisters()).hosts(nodes);
+        require(!store || !disk, "--disk: must not be given with --store, whose state is on the heap");
+        Simulation<?, ?, ?> simulation = (store
+                        ? Simulation.ofSharedStructures()
+                        : disk ? Simulation.ofRegistersOnDisk() : Simulation.ofRegisters())
+                .hosts(nodes);
         if (System.getenv("CORACLE_LOG") == null) {
             // Nodes that fail, and say why, are what simulations are made of.
             ((Logger) LoggerFactory.getLogger("dev.coracle")).setLevel(Level.OFF);
@@ -183,7 +189,7 @@ final class SimulateCommand implements Callable<Integer> {
 
     /** What decides about a seed's world besides the seed. */
     private String options() {
-        String options = (store ? " --store" : "") + (nodes == 0 ? "" : " --nodes " + nodes);
+        String options = (store ? " --store" : "") + (disk ? " --disk" : "") + (nodes == 0 ? "" : " --nodes " + nodes);
         return faults == null
                 ? options
                 : options + " --faults "
@@ -201,6 +207,7 @@ final class SimulateCommand implements Callable<Integer> {
         private long applied;
         private long restored;
         private long framesLost;
+        private SeedReport.Checkpoints checkpoints = SeedReport.Checkpoints.NONE;
         private long realNanos;
         private final Map<Fault, Integer> faults = new EnumMap<>(Fault.class);
 
@@ -214,6 +221,7 @@ final class SimulateCommand implements Callable<Integer> {
             applied += report.applied();
             restored += report.restored();
             framesLost += report.framesLost();
+            checkpoints = checkpoints.plus(report.checkpoints());
             report.faults().forEach((fault, times) -> faults.merge(fault, times, Integer::sum));
         }
 
@@ -227,6 +235,12 @@ final class SimulateCommand implements Callable<Integer> {
             line(out, "  seen to be done", done);
             line(out, "commands applied", applied);
             line(out, "snapshots restored", restored);
+            if (checkpoints.taken() > 0) {
+                line(out, "checkpoints taken", checkpoints.taken());
+                line(out, "  sent", checkpoints.sent());
+                line(out, "  installed", checkpoints.installed());
+                line(out, "  started from", checkpoints.startedFrom());
+            }
             line(out, "frames lost", framesLost);
             faults.forEach((fault, times) -> line(out, "fault " + fault, times));
         }

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -60,6 +61,7 @@ final class Agreement<C, R extends @Nullable Object> {
     private @Nullable Violation violation;
     private long restored;
     private boolean diagnosing;
+    private String completeness = WRITE_ALL;
     private BiConsumer<C, StateMachine<C, R>> afterApply = (command, machine) -> {};
 
     Agreement(Codec<C> commands, Codec<R> results) {
@@ -67,9 +69,15 @@ final class Agreement<C, R extends @Nullable Object> {
         this.results = results;
     }
 
-    /** A state machine under watch, for one run of the member of that name. */
-    Watched watch(String member, StateMachine<C, R> machine) {
-        return new Watched(member, machine);
+    /** A state machine under watch, for one run of the member of that name. It gets its commands by way of {@code machine}. */
+    Watched watch(String member, StateMachine<C, R> own, StateMachine<C, R> machine) {
+        return new Watched(member, own, machine);
+    }
+
+    /** Gives advice for machines on disk from now on. */
+    void explainCheckpoints() {
+        completeness = "checkpoint must save all that was applied, also what is still in memory,"
+                + " and open must load or reset all that the machine keeps on the heap";
     }
 
     /** Sets who looks at the state machine of the member that is the first to apply a command. */
@@ -165,13 +173,13 @@ final class Agreement<C, R extends @Nullable Object> {
     }
 
     /** Explains why two states differ. Those with the same starting point can differ only by {@code apply}. */
-    private static String blame(Source one, Source other) {
+    private String blame(Source one, Source other) {
         if (one.restoredAfter == other.restoredAfter) {
             return NOT_DETERMINISTIC;
         }
         Source later = one.restoredAfter > other.restoredAfter ? one : other;
         return later.member + " restored the snapshot after command " + later.restoredAfter
-                + ", which is probably incomplete: " + WRITE_ALL + ". Otherwise " + NOT_DETERMINISTIC;
+                + ", which is probably incomplete: " + completeness + ". Otherwise " + NOT_DETERMINISTIC;
     }
 
     private void fail(Invariant invariant, String text) {
@@ -186,19 +194,21 @@ final class Agreement<C, R extends @Nullable Object> {
 
     /** A member's state machine, with the number of commands before its state in each snapshot. */
     final class Watched implements StateMachine<C, R> {
+        private final StateMachine<C, R> own;
         private final StateMachine<C, R> machine;
         private Source source;
         private long count;
         private @Nullable Pin openPin;
 
-        private Watched(String member, StateMachine<C, R> machine) {
+        private Watched(String member, StateMachine<C, R> own, StateMachine<C, R> machine) {
+            this.own = own;
             this.source = new Source(member, -1);
             this.machine = machine;
         }
 
         /** The application's own. */
         StateMachine<C, R> machine() {
-            return machine;
+            return own;
         }
 
         /** How many commands its state consists of. */
@@ -235,7 +245,7 @@ final class Agreement<C, R extends @Nullable Object> {
             count++;
             onApplied(count, command, new Applied(commandPrint, resultPrint, text(result), source));
             if (first) {
-                afterApply.accept(command, machine);
+                afterApply.accept(command, own);
             }
         }
 
@@ -264,7 +274,7 @@ final class Agreement<C, R extends @Nullable Object> {
                         source.member + " restored the snapshot after command " + count
                                 + ", and then wrote a different one: "
                                 + (hadState ? "restore must discard the older state that the member had; " : "")
-                                + WRITE_ALL + "; equal states must be written alike");
+                                + completeness + "; equal states must be written alike");
             }
         }
 
@@ -277,7 +287,7 @@ final class Agreement<C, R extends @Nullable Object> {
                     fail(
                             Invariant.SNAPSHOTS_ALIKE,
                             source.member + " cannot restore the snapshot after command " + count + " (" + e + "): "
-                                    + WRITE_ALL,
+                                    + completeness,
                             e);
                 }
                 throw e;
@@ -289,14 +299,28 @@ final class Agreement<C, R extends @Nullable Object> {
             onSnapshot(count, currentState(), source);
         }
 
+        /** The same; returns what {@link #restore} reads. */
+        byte[] save() {
+            byte[] state = currentBytes();
+            onSnapshot(count, fingerprint(state), source);
+            return ByteBuffer.allocate(Long.BYTES + state.length)
+                    .putLong(count)
+                    .put(state)
+                    .array();
+        }
+
         private long currentState() {
+            return fingerprint(currentBytes());
+        }
+
+        private byte[] currentBytes() {
             try {
                 if (diagnosing && openPin != null) {
                     // A machine need not support several pins at once.
                     openPin.writeEarly();
                 }
                 try (PinnedState pinned = machine.snapshot()) {
-                    return fingerprint(bytes(pinned));
+                    return bytes(pinned);
                 }
             } catch (IOException e) {
                 throw new UncheckedIOException(e);

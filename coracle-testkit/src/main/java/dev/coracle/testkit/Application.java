@@ -23,7 +23,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,6 +56,7 @@ final class Application<C, R extends @Nullable Object, S extends StateMachine<C,
     /** The index of the last command that any process on a host has applied. */
     private final Map<Host, Long> reached = new HashMap<>();
 
+    private Consumer<Host> atQuery = host -> {};
     private int requests;
 
     Application(Workload<C, R, S> workload, Ledger ledger, Releases releases, SplittableRandom random) {
@@ -74,8 +77,13 @@ final class Application<C, R extends @Nullable Object, S extends StateMachine<C,
         return results;
     }
 
-    Machine newMachine() {
-        return new Machine();
+    void setAtQuery(Consumer<Host> observer) {
+        atQuery = observer;
+    }
+
+    /** Makes the machine of a member; {@code adapter} returns what gets the commands of the workload's machine. */
+    Machine newMachine(Host host, UnaryOperator<StateMachine<C, R>> adapter) {
+        return new Machine(host, adapter);
     }
 
     /** Numbers an action that is sent by way of a host. */
@@ -107,8 +115,13 @@ final class Application<C, R extends @Nullable Object, S extends StateMachine<C,
 
     /** The index of the last command in the state that a backup holds; 0 if it holds none. */
     static long lastIndexIn(byte[] backup) {
-        int at = new String(backup, StandardCharsets.ISO_8859_1).indexOf(MARKER);
-        return at < 0 ? 0 : ByteBuffer.wrap(backup).getLong(at + MARKER.length());
+        String text = new String(backup, StandardCharsets.ISO_8859_1);
+        long last = 0;
+        // The tables of a checkpoint hold older states too.
+        for (int at = text.indexOf(MARKER); at >= 0; at = text.indexOf(MARKER, at + 1)) {
+            last = Math.max(last, ByteBuffer.wrap(backup).getLong(at + MARKER.length()));
+        }
+        return last;
     }
 
     /** A member's state machine with its own type. */
@@ -120,7 +133,6 @@ final class Application<C, R extends @Nullable Object, S extends StateMachine<C,
     /** Configures the member on a host. */
     RaftBuilder<Numbered<C>, Numbered<R>, StateMachine<Numbered<C>, Numbered<R>>> builder(
             Host host, StateMachine<Numbered<C>, Numbered<R>> machine) {
-        machine(machine).host = host;
         return Raft.builder(
                         machine,
                         Codec.of(commands::encode, bytes -> decode(host, bytes)),
@@ -187,8 +199,14 @@ final class Application<C, R extends @Nullable Object, S extends StateMachine<C,
     /** The state machine of one run of a member. */
     final class Machine implements QueryableStateMachine<Numbered<C>, Numbered<R>> {
         private final S state = workload.newMachine();
-        private @Nullable Host host;
+        private final StateMachine<C, R> applied;
+        private final Host host;
         private long lastIndex;
+
+        private Machine(Host host, UnaryOperator<StateMachine<C, R>> adapter) {
+            this.host = host;
+            this.applied = adapter.apply(state);
+        }
 
         /** The index of the last command in this state. */
         long lastIndex() {
@@ -205,9 +223,9 @@ final class Application<C, R extends @Nullable Object, S extends StateMachine<C,
             if (throwsInApply(request)) {
                 throw new SkipSettings.BadCommandException(request.number(), entry.index());
             }
-            releases.onApplied(Objects.requireNonNull(host), request);
+            releases.onApplied(host, request);
             C command = request.value();
-            R result = command == null ? null : state.apply(command, entry);
+            R result = command == null ? null : applied.apply(command, entry);
             ledger.onApplied(request.number(), entry.index());
             reach(entry.index());
             return new Numbered<>(request.number(), result);
@@ -215,7 +233,8 @@ final class Application<C, R extends @Nullable Object, S extends StateMachine<C,
 
         @Override
         public Numbered<R> query(Numbered<C> request) {
-            maybeThrow(Objects.requireNonNull(host));
+            atQuery.accept(host);
+            maybeThrow(host);
             return new Numbered<>(
                     request.number(),
                     Objects.requireNonNull(queries.get(request.number())).apply(state));
@@ -224,7 +243,7 @@ final class Application<C, R extends @Nullable Object, S extends StateMachine<C,
         @Override
         public PinnedState snapshot() {
             long pinnedIndex = lastIndex;
-            PinnedState pinned = state.snapshot();
+            PinnedState pinned = applied.snapshot();
             return new PinnedState() {
                 @Override
                 public void writeTo(OutputStream out) throws IOException {
@@ -244,12 +263,12 @@ final class Application<C, R extends @Nullable Object, S extends StateMachine<C,
         public void restore(InputStream in) throws IOException {
             in.skipNBytes(MARKER.length());
             reach(new DataInputStream(in).readLong());
-            state.restore(in);
+            applied.restore(in);
         }
 
         private void reach(long index) {
             lastIndex = index;
-            reached.merge(Objects.requireNonNull(host), index, Math::max);
+            reached.merge(host, index, Math::max);
         }
     }
 }

@@ -91,6 +91,28 @@ final class DiskFaults {
         return true;
     }
 
+    /** Flips a bit of one of the files of a member's checkpoint, or removes the file. The member may run on. */
+    boolean damageCheckpoint(int host, boolean removes, SplittableRandom chance) {
+        SimDisk disk = cluster.host(host).disk();
+        Path path = DiskMachines.CHECKPOINTS;
+        List<String> directories = disk.durableNames(path);
+        for (List<String> names = directories; !names.isEmpty(); names = disk.durableNames(path)) {
+            path = path.resolve(names.get(chance.nextInt(names.size())));
+        }
+        int size = size(disk, path);
+        if (size == 0 || directories.size() != 1 || !mayRot(host)) {
+            return false;
+        }
+        if (removes) {
+            disk.remove(path);
+        }
+        rotted(host, removes || disk.rot(path, chance.nextInt(size), chance.nextInt(8)));
+        if (chance.nextInt(3) == 0) {
+            cluster.kill(host);
+        }
+        return true;
+    }
+
     /** Cuts a host's power, and flips a bit behind the end of its log. */
     void rotTail(int host, SplittableRandom chance) {
         SimDisk disk = cluster.host(host).disk();
@@ -116,7 +138,7 @@ final class DiskFaults {
 
     private void rotted(int host, boolean rotten) {
         if (rotten) {
-            cluster.note("a bit of the disk of host " + host + " is flipped");
+            cluster.note("the disk of host " + host + " is damaged");
             cluster.setDamaged(host, true);
         } else {
             operator.rots(host, 0);

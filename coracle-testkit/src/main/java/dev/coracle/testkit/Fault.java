@@ -125,5 +125,21 @@ public enum Fault {
     /** Members are upgraded one by one while clients send new commands; one is rolled back, or an older one joins. */
     MIXED_VERSIONS,
     /** A firewall resets the connections to a living leader and refuses new ones, for some hosts or all. */
-    REFUSALS
+    REFUSALS,
+    /** The next checkpoints of a machine throw, some half done. This fault and those below need {@link Simulation#ofRegistersOnDisk}. */
+    FAILED_CHECKPOINT,
+    /** A host loses its power while it takes or receives a checkpoint. */
+    POWER_IN_CHECKPOINT,
+    /** A host loses its power soon after it was to take or receive a checkpoint. */
+    POWER_AFTER_CHECKPOINT,
+    /** A disk becomes full while its host takes or receives a checkpoint. */
+    FULL_IN_CHECKPOINT,
+    /** A bit of a checkpoint's file is found flipped. */
+    ROTTEN_CHECKPOINT,
+    /** A checkpoint's file is gone. */
+    LOST_CHECKPOINT_FILE,
+    /** A member starts on a file system that has no hard links for a while. */
+    NO_HARD_LINKS,
+    /** In a cluster that moves from the heap to the disk, a member is rolled back for a while. */
+    BACK_TO_HEAP
 }

@@ -28,6 +28,7 @@ final class Host {
     private long machineHangsUntilNanos;
     private boolean applicationThrows;
     private boolean nextCommandThrows;
+    private int failingCheckpoints;
 
     /** The file whose last write the next power cut tears; null if that keeps a random choice of the unsynced writes. */
     private @Nullable Path torn;
@@ -225,6 +226,15 @@ final class Host {
         return spoiled;
     }
 
+    /** Makes so many of the next checkpoints on this host throw. */
+    void failCheckpoints(int count) {
+        failingCheckpoints = count;
+    }
+
+    boolean takeFailedCheckpoint() {
+        return failingCheckpoints-- > 0;
+    }
+
     void setApplicationThrows(boolean value) {
         applicationThrows = value;
     }
@@ -248,6 +258,7 @@ final class Host {
         hangMachine(0);
         applicationThrows = false;
         nextCommandThrows = false;
+        failingCheckpoints = 0;
         clock.setDrift(0);
         disk.clearFault();
         disk.setCapacity(Long.MAX_VALUE);

@@ -71,5 +71,11 @@ public enum Invariant {
     /** A key with a TTL or a lease is removed after its time, and never earlier. */
     KEYS_EXPIRE,
     /** The calls of a store throw, interrupt and report a loss as their documentation says. */
-    STORE_CONTRACT
+    STORE_CONTRACT,
+    /** A machine on disk is used only while it is open. Its member closes it once, and only when no state is pinned. */
+    OPEN_BEFORE_USE,
+    /** No member whose machine is on the heap receives a checkpoint, or starts with one. */
+    NO_CHECKPOINT_ON_HEAP,
+    /** When all faults have ended, a member keeps one checkpoint and nothing of others. */
+    ONE_CHECKPOINT_KEPT
 }

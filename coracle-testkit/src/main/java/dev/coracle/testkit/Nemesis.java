@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Does to a cluster what a seed decides, and mends it again. It stops short of what no cluster survives, as its {@link
@@ -25,8 +26,13 @@ final class Nemesis {
     private static final int MOST_CHALLENGES = 12;
     private static final int MOST_MOVES = 2;
     private static final int MOST_THROWING_COMMANDS = 2;
-    private static final Set<Fault> COST_A_DISK =
-            EnumSet.of(Fault.EMPTY_DISK, Fault.EMPTY_CONTAINER, Fault.EMPTY_FOUNDER, Fault.ROTTEN_LOG);
+    private static final Set<Fault> COST_A_DISK = EnumSet.of(
+            Fault.EMPTY_DISK,
+            Fault.EMPTY_CONTAINER,
+            Fault.EMPTY_FOUNDER,
+            Fault.ROTTEN_LOG,
+            Fault.ROTTEN_CHECKPOINT,
+            Fault.LOST_CHECKPOINT_FILE);
 
     /** The length of a fault that lasts until it is mended. */
     private static final Duration UNTIL_MENDED = Duration.ofDays(1);
@@ -44,6 +50,7 @@ final class Nemesis {
     private final DiskFaults disks;
     private final MemberFaults members;
     private final VersionFaults versions;
+    private final @Nullable CheckpointFaults checkpoints;
     private final OtherClusters otherClusters;
     private final FaultTimer timer;
     private final Availability availability;
@@ -101,10 +108,13 @@ final class Nemesis {
         this.disks = new DiskFaults(cluster, operator);
         this.members = members;
         this.versions = new VersionFaults(cluster, releases, operator, members, writer, timer, () -> calm);
+        this.checkpoints = cluster.diskMachines()
+                .map(machines -> new CheckpointFaults(cluster, machines, operator, crowd, timer, () -> calm))
+                .orElse(null);
         List<Fault> chosen = new ArrayList<>();
         for (Fault fault : allowed) {
             // Each seed has its own mixture, so that also few faults meet each other often.
-            if (random.nextInt(3) > 0) {
+            if ((checkpoints != null || !CheckpointFaults.ALL.contains(fault)) && random.nextInt(3) > 0) {
                 chosen.add(fault);
             }
         }
@@ -123,6 +133,9 @@ final class Nemesis {
     }
 
     void begin() {
+        if (checkpoints != null) {
+            checkpoints.begin(random.split());
+        }
         if (!faults.isEmpty()) {
             timer.after(pause(random), this::disturb);
         }
@@ -172,6 +185,11 @@ final class Nemesis {
         }
         List<Fault> rare = faults.stream().filter(COST_A_DISK::contains).toList();
         List<Fault> choice = !rare.isEmpty() && operator.maySpareADisk() && chance.nextInt(3) == 0 ? rare : faults;
+        if (checkpoints != null && chance.nextInt(3) == 0) {
+            List<Fault> own =
+                    faults.stream().filter(CheckpointFaults.ALL::contains).toList();
+            choice = own.isEmpty() ? choice : own;
+        }
         return choice.get(chance.nextInt(choice.size()));
     }
 
@@ -462,6 +480,14 @@ final class Nemesis {
                 boolean begins = leader >= 0 && done.getOrDefault(fault, 0) < MOST_CHALLENGES;
                 yield begins && ifUp(leader, () -> refuseAround(leader, chance));
             }
+            case FAILED_CHECKPOINT,
+                    POWER_IN_CHECKPOINT,
+                    POWER_AFTER_CHECKPOINT,
+                    FULL_IN_CHECKPOINT,
+                    ROTTEN_CHECKPOINT,
+                    LOST_CHECKPOINT_FILE,
+                    NO_HARD_LINKS,
+                    BACK_TO_HEAP -> checkpoints != null && checkpoints.strike(fault, host, chance);
         };
     }
 

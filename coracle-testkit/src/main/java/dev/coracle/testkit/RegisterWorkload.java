@@ -14,7 +14,17 @@ final class RegisterWorkload implements Workload<String, String, RegisterMachine
     private static final int COUNTERS = 1;
     private static final String LARGE = ".".repeat(2_000);
 
+    private final String padding;
     private int values;
+
+    RegisterWorkload() {
+        this(0);
+    }
+
+    /** With so many more bytes in each command. */
+    RegisterWorkload(int paddingBytes) {
+        padding = " ".repeat(paddingBytes);
+    }
 
     @Override
     public RegisterMachine newMachine() {
@@ -23,7 +33,10 @@ final class RegisterWorkload implements Workload<String, String, RegisterMachine
 
     @Override
     public Codec<String> commands() {
-        return Codec.utf8();
+        Codec<String> text = Codec.utf8();
+        return Codec.of(
+                command -> text.encode(command + padding),
+                bytes -> text.decode(bytes).stripTrailing());
     }
 
     @Override

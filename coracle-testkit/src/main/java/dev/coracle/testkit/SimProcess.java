@@ -52,8 +52,8 @@ final class SimProcess {
     /** What has arrived during the pause, in that order. */
     private final ArrayDeque<Runnable> unread = new ArrayDeque<>();
 
-    /** What other processes do when their connections to this one break. */
-    private final List<Runnable> connections = new ArrayList<>();
+    /** What happens when this process ends: what others do when their connections to it break, for example. */
+    private final List<Runnable> atEnd = new ArrayList<>();
 
     private long deafUntilNanos;
     private boolean applying;
@@ -125,9 +125,14 @@ final class SimProcess {
         ended = true;
         agents.clear();
         List.copyOf(coroutines).forEach(Coroutine::kill);
-        List<Runnable> broken = List.copyOf(connections);
-        connections.clear();
-        broken.forEach(Runnable::run);
+        List<Runnable> actions = List.copyOf(atEnd);
+        atEnd.clear();
+        actions.forEach(Runnable::run);
+    }
+
+    /** Plans something for the moment at which this process has ended. */
+    void atEnd(Runnable action) {
+        atEnd.add(action);
     }
 
     /** Like {@link #arrives}, but the sender notices if this process ends before it has read it. */
@@ -136,9 +141,9 @@ final class SimProcess {
             onBreak.run();
             return;
         }
-        connections.add(onBreak);
+        atEnd.add(onBreak);
         arrives(delayNanos, () -> {
-            connections.remove(onBreak);
+            atEnd.remove(onBreak);
             action.run();
         });
     }

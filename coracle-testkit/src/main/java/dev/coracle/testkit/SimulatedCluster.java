@@ -1,6 +1,7 @@
 package dev.coracle.testkit;
 
 import dev.coracle.Codec;
+import dev.coracle.DiskStateMachine;
 import dev.coracle.Member;
 import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
@@ -28,6 +29,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
@@ -50,6 +52,9 @@ import org.jspecify.annotations.Nullable;
  * <p>After each step some things are checked: a term has one leader, what a member has promised it remembers, terms,
  * commit and applied indexes never fall, and all members apply the same. {@link #run} throws an {@link AssertionError}
  * when one of them does not hold.
+ *
+ * <p>A {@link DiskStateMachine} gets real temporary directories, which {@link #close} removes. It is closed when its process
+ * ends.
  *
  * <p>Used by one thread. When that waits for a member's answer, by {@code join} for example, time passes until it is there.
  *
@@ -115,6 +120,7 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
     private final Map<SimProcess, Seat> byProcess = new HashMap<>();
     private final Invariants invariants = new Invariants(this::fail);
     private final Calls calls = new Calls(this::fail);
+    private final RealFiles realFiles = new RealFiles();
     private final SkipSettings skips = new SkipSettings(this::fail);
 
     /** The hosts of clients and of other clusters. */
@@ -122,6 +128,7 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
 
     private BiFunction<Host, StateMachine<C, R>, RaftBuilder<C, R, StateMachine<C, R>>> builders;
     private @Nullable Violation violation;
+    private @Nullable DiskMachines diskMachines;
     private int elections;
     private int moves;
 
@@ -167,6 +174,9 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
             public void onSnapshot(Message.InstallSnapshot message, boolean failed) {
                 note("the snapshot at " + message.snapshot().index() + " from node " + message.from() + " to node "
                         + message.to() + (failed ? " did not arrive" : " arrived"));
+                if (diskMachines != null && !failed) {
+                    diskMachines.onArrived(message);
+                }
             }
         });
         this.agreement = new Agreement<>(commands, results);
@@ -214,6 +224,15 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
     /** Sets what the process on a host does next when its member has started. */
     void setAfterStart(IntConsumer action) {
         afterStart = action;
+    }
+
+    /** Lets the members keep their states on their simulated disks. */
+    void setDiskMachines(DiskMachines value) {
+        diskMachines = value;
+    }
+
+    Optional<DiskMachines> diskMachines() {
+        return Optional.ofNullable(diskMachines);
     }
 
     // ---- hosts and members
@@ -294,7 +313,9 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
     private void start(int number, UnaryOperator<RaftBuilder<C, R, StateMachine<C, R>>> mode) {
         Seat seat = seat(number);
         SimProcess process = seat.host.boot(network, turned -> afterTurn(number, seat, turned), this::awaitAnswer);
-        Agreement<C, R>.Watched machine = agreement.watch("member " + number, machines.apply(seat.host));
+        StateMachine<C, R> own = machines.apply(seat.host);
+        Agreement<C, R>.Watched machine = agreement.watch("member " + number, own, adapt(seat.host, own));
+        StateMachine<C, R> observer = diskMachines == null ? machine : diskMachines.observe(process, machine);
         seat.machine = machine;
         seat.raft = null;
         seat.startFailure = null;
@@ -314,7 +335,7 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
         note("host " + number + ": a member starts, run " + seat.run);
         process.start(() -> {
             try {
-                Raft<C, R, StateMachine<C, R>> started = mode.apply(builder).start(process.world(), machine);
+                Raft<C, R, StateMachine<C, R>> started = mode.apply(builder).start(process.world(), observer);
                 seat.raft = started;
                 note("host " + number + ": node " + started.id() + " has started");
                 var unused = started.stopped().thenAccept(reason -> stopped(seat, process, reason));
@@ -335,6 +356,15 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
         });
     }
 
+    /** Returns what gets the commands of an application's machine, in the process that has just begun on a host. */
+    <A, B extends @Nullable Object> StateMachine<A, B> adapt(Host host, StateMachine<A, B> machine) {
+        if (!(machine instanceof DiskStateMachine<A, B> onDisk)) {
+            return machine;
+        }
+        agreement.explainCheckpoints();
+        return realFiles.adapt(onDisk, Objects.requireNonNull(host.process()));
+    }
+
     private void stopped(Seat seat, SimProcess process, StopReason reason) {
         seat.stopReason = reason;
         Throwable cause = reason.cause();
@@ -345,6 +375,9 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
         if (reason.kind() == StopReason.Kind.FAILED && !skippable && !environment) {
             fail(Invariant.OWN_INVARIANTS, seat.host.address() + " stops: " + cause, cause);
         }
+        if (!seat.damaged && reason.text().contains(DiskMachines.DAMAGE)) {
+            fail(Invariant.SOUND_DISK_ACCEPTED, seat.host.address() + " stops: " + reason.text(), cause);
+        }
         note(seat.host.address() + ": stops: " + reason.kind() + ", " + reason.text());
         // The process ends once its other threads have delivered the last answers.
         process.after(LAST_ANSWERS_NANOS, () -> leave(seat, process));
@@ -352,6 +385,7 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
 
     private void leave(Seat seat, SimProcess process) {
         if (seat.host.process() == process) {
+            diskMachines().ifPresent(all -> all.onStopped(seat.host));
             seat.host.kill();
             network.ended(seat.host.address());
             forget(seat, process);
@@ -423,10 +457,12 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
     /** Ends every member where it is, with whatever waits in it. Nothing happens in this world any more. */
     @Override
     public void close() {
-        for (int host = 0; host < seats.size(); host++) {
-            kill(host);
+        try (realFiles) {
+            for (int host = 0; host < seats.size(); host++) {
+                kill(host);
+            }
+            outsiders.forEach(Host::kill);
         }
-        outsiders.forEach(Host::kill);
     }
 
     /** Tells whether a process runs on a host, started or not. */
@@ -728,7 +764,8 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
     /** What a member says that finds its disk otherwise than it must have left it, and not just that a call failed. */
     private static boolean saysDamaged(Throwable failure) {
         String text = String.valueOf(failure.getMessage());
-        return Stream.of("is corrupt", "cannot be used", "is damaged", "is missing", "holds no log")
+        return Stream.of(
+                        "is corrupt", "cannot be used", "is damaged", "is missing", "holds no log", DiskMachines.DAMAGE)
                 .anyMatch(text::contains);
     }
 
@@ -781,7 +818,8 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
             if (node.hasStopped() || seat.seen != node) {
                 return;
             }
-            if (!seat.damaged) {
+            // Equal states on disk have unequal files.
+            if (!seat.damaged && diskMachines == null) {
                 invariants.onSnapshots(node.id(), seat.host.disk(), SNAPSHOTS, seat.snapshots);
             }
             boolean[] answered = {false};

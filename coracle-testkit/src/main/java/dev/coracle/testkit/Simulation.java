@@ -48,7 +48,7 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
     public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> Simulation<C, R, S> of(
             Supplier<? extends Workload<C, R, S>> workloads) {
         return new Simulation<>(
-                (seed, options) -> new WorkloadRun<>(workloads.get(), seed, options),
+                (seed, options) -> new WorkloadRun<>(workloads.get(), seed, options, false),
                 EnumSet.allOf(Fault.class),
                 0,
                 Plan.ALL,
@@ -58,6 +58,20 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
     /** The same with a workload of this module: a store of registers and lists. */
     public static Simulation<?, ?, ?> ofRegisters() {
         return of(RegisterWorkload::new);
+    }
+
+    /**
+     * The same with the registers in a {@link dev.coracle.DiskStateMachine} on the simulated disks, fewer actions, and
+     * the faults of checkpoints. A quarter of the seeds begin on the heap and move to the disk by a rolling upgrade.
+     */
+    public static Simulation<?, ?, ?> ofRegistersOnDisk() {
+        // A leader sends a checkpoint only for more log than the state is large, so the commands are padded.
+        return new Simulation<>(
+                (seed, options) -> new WorkloadRun<>(new RegisterWorkload(500), seed, options, true),
+                EnumSet.allOf(Fault.class),
+                0,
+                Plan.ALL,
+                null);
     }
 
     /**

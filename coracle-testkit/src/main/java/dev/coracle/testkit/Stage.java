@@ -112,7 +112,8 @@ final class Stage {
                 done,
                 cluster.agreement().applied(),
                 cluster.agreement().restored(),
-                cluster.network().lost());
+                cluster.network().lost(),
+                cluster.diskMachines().map(DiskMachines::counts).orElse(SeedReport.Checkpoints.NONE));
     }
 
     static <I, O extends @Nullable Object> void requireLinearizable(Model<?, I, O> model, History<I, O> history) {

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class WorkloadRun<C, R extends @Nullable Object, S extends StateMachine<C, R>> implements SeedRun {
     private static final Duration LONGEST = Duration.ofMinutes(10);
     private static final int ACTIONS = 500;
+    private static final int ACTIONS_ON_DISK = 150;
     private static final int MOST_COMMAND_BYTES = 4_096 + Numbered.HEAD_BYTES;
 
     /** How long clients let members try: shorter than many faults last, longer than most, longer than all. */
@@ -24,6 +25,7 @@ final class WorkloadRun<C, R extends @Nullable Object, S extends StateMachine<C,
             List.of(Duration.ofMillis(300), Duration.ofSeconds(1), Duration.ofSeconds(1), Duration.ofSeconds(4));
 
     private final long seed;
+    private final int actions;
     private final SimulatedCluster<Numbered<C>, Numbered<R>> cluster;
     private final Stage stage;
     private final Operator operator;
@@ -33,17 +35,19 @@ final class WorkloadRun<C, R extends @Nullable Object, S extends StateMachine<C,
     private final Inspections<C, R> inspections;
     private final Set<String> callsDuringFaults = new TreeSet<>();
 
-    WorkloadRun(Workload<C, R, S> workload, long seed, Options options) {
+    /** With {@code onDisk}, the workload's machines run within {@link DiskMachines}, and take snapshots more often. */
+    WorkloadRun(Workload<C, R, S> workload, long seed, Options options, boolean onDisk) {
         Plan plan = options.plan();
         Consumer<String> diary = options.diary();
 
         this.seed = seed;
+        this.actions = onDisk ? ACTIONS_ON_DISK : ACTIONS;
         SplittableRandom random = new SplittableRandom(seed);
         this.workload = workload;
         int count = options.hosts() > 0 ? options.hosts() : 3 + 2 * random.nextInt(2);
-        int snapshotEntries = 10 + random.nextInt(100);
+        int snapshotEntries = 10 + random.nextInt(onDisk ? 40 : 100);
         int heartbeatTicks = 1 + random.nextInt(3);
-        int catchUpEntries = random.nextInt(50);
+        int catchUpEntries = random.nextInt(onDisk ? 10 : 50);
         Duration timeout = TIMEOUTS.get(random.nextInt(TIMEOUTS.size()));
         Clients.Manners manners = new Clients.Manners(random.nextBoolean(), random.nextBoolean(), timeout);
         int segmentBytes = 8_192 << random.nextInt(4);
@@ -53,9 +57,9 @@ final class WorkloadRun<C, R extends @Nullable Object, S extends StateMachine<C,
         Application<C, R, S> application = new Application<>(workload, ledger, releases, random.split());
         cluster = new SimulatedCluster<>(
                 random.nextLong(),
-                application::newMachine,
                 application.commands(),
                 application.results(),
+                host -> application.newMachine(host, machine -> adapt(host, machine)),
                 builder -> builder.snapshotEntries(snapshotEntries)
                         .heartbeatTicks(heartbeatTicks)
                         .catchUpEntries(catchUpEntries)
@@ -67,12 +71,18 @@ final class WorkloadRun<C, R extends @Nullable Object, S extends StateMachine<C,
         if (diary != null) {
             cluster.setDiary(diary);
         }
+        if (onDisk) {
+            DiskMachines machines = new DiskMachines(cluster, random.split());
+            cluster.setDiskMachines(machines);
+            cluster.setAfterStart(machines::requireNoCheckpointOnHeap);
+            application.setAtQuery(machines::onQuery);
+        }
         stage = new Stage(cluster, count, random);
         operator = stage.operator();
         SplittableRandom troubles = random.split();
         var remote = remoteClient(application, releases);
         RemoteClient<ClusterClient> console = stage.openConsole();
-        clients = new Clients<>(cluster, application, ledger, remote, workload, random.split(), ACTIONS, plan, manners);
+        clients = new Clients<>(cluster, application, ledger, remote, workload, random.split(), actions, plan, manners);
         inspections = new Inspections<>(cluster, application, ledger, console, random.split());
         OtherClusters others = new OtherClusters(cluster, () -> {
             remote.discardIfUnanswered();
@@ -105,6 +115,10 @@ final class WorkloadRun<C, R extends @Nullable Object, S extends StateMachine<C,
                 (process, client) -> cluster.calls().run(process, "RaftClient.close/0", client::close));
     }
 
+    private StateMachine<C, R> adapt(Host host, StateMachine<C, R> machine) {
+        return cluster.adapt(host, machine);
+    }
+
     private void violated(Invariant invariant, String text) {
         cluster.violated(invariant, text);
     }
@@ -134,6 +148,7 @@ final class WorkloadRun<C, R extends @Nullable Object, S extends StateMachine<C,
             stage.recover(untilNanos);
         }
         stage.awaitCalls(untilNanos + Simulation.CALM.toNanos());
+        cluster.diskMachines().ifPresent(machines -> machines.settle(stage, inspections::write));
         stage.compareStates();
         new Aftermath(cluster, operator, new SplittableRandom(~seed)).run();
         while (!canBeReadEverywhere()) {
@@ -165,7 +180,7 @@ final class WorkloadRun<C, R extends @Nullable Object, S extends StateMachine<C,
 
     @Override
     public int operations() {
-        return ACTIONS;
+        return actions;
     }
 
     @Override

@@ -101,8 +101,10 @@ class ApplicationMistakesTest {
     private static Violation violationOf(String mistake) throws IOException {
         Agreement<String, String> agreement = new Agreement<>(Codec.utf8(), Codec.utf8());
         agreement.diagnoseSnapshots();
-        var leader = agreement.watch("member 0", new Names(mistake));
-        var follower = agreement.watch("member 1", new Names(mistake));
+        Names leaderNames = new Names(mistake);
+        var leader = agreement.watch("member 0", leaderNames, leaderNames);
+        Names followerNames = new Names(mistake);
+        var follower = agreement.watch("member 1", followerNames, followerNames);
         List.of("ada", "ada", "ben").forEach(leader::apply);
         follower.apply("ada");
         ByteArrayOutputStream snapshot = new ByteArrayOutputStream();

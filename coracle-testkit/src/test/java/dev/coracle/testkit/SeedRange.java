@@ -28,6 +28,7 @@ final class SeedRange {
             long operations,
             long done,
             long restored,
+            SeedReport.Checkpoints checkpoints,
             Map<Fault, Long> faults,
             Set<String> calls,
             SortedMap<Long, String> hashes,
@@ -38,6 +39,7 @@ final class SeedRange {
         return Long.toHexString(report.trace()) + " " + report.events();
     }
 
+    private final boolean onDisk;
     private final List<String> failures = new ArrayList<>();
     private final Map<Fault, Long> faults = new EnumMap<>(Fault.class);
     private final SortedMap<Long, String> hashes = new TreeMap<>();
@@ -47,22 +49,25 @@ final class SeedRange {
     private long operations;
     private long done;
     private long restored;
+    private SeedReport.Checkpoints checkpoints = SeedReport.Checkpoints.NONE;
 
-    private SeedRange() {}
+    private SeedRange(boolean onDisk) {
+        this.onDisk = onDisk;
+    }
 
     /** All from the first to the last. */
-    static Sum run(long first, long last) {
+    static Sum run(boolean onDisk, long first, long last) {
         AtomicLong next = new AtomicLong(first);
-        return run(() -> {
+        return run(onDisk, () -> {
             long seed = next.getAndIncrement();
             return seed <= last ? seed : -1;
         });
     }
 
     /** Those that are given, until one is negative. */
-    static Sum run(LongSupplier next) {
+    static Sum run(boolean onDisk, LongSupplier next) {
         ((Logger) LoggerFactory.getLogger("dev.coracle")).setLevel(Level.OFF);
-        SeedRange range = new SeedRange();
+        SeedRange range = new SeedRange(onDisk);
         List<Thread> threads = new ArrayList<>();
         for (int i = 0; i < THREADS; i++) {
             Thread thread = new Thread(
@@ -88,6 +93,7 @@ final class SeedRange {
                 range.operations,
                 range.done,
                 range.restored,
+                range.checkpoints,
                 range.faults,
                 range.calls,
                 range.hashes,
@@ -96,9 +102,10 @@ final class SeedRange {
 
     private void runOne(long seed) {
         try {
-            add(seed, Simulation.ofRegisters().run(seed, calls::addAll));
+            add(seed, (onDisk ? Simulation.ofRegistersOnDisk() : Simulation.ofRegisters()).run(seed, calls::addAll));
         } catch (Violation broken) {
-            fail(broken.getMessage() + "\nagain: ./coracle simulate --seed " + seed + " --seeds 1 --trace");
+            fail(broken.getMessage() + "\nagain: ./coracle simulate --seed " + seed + " --seeds 1 --trace"
+                    + (onDisk ? " --disk" : ""));
         } catch (RuntimeException | Error broken) {
             fail("seed " + seed + ": " + broken);
         }
@@ -115,6 +122,7 @@ final class SeedRange {
         operations += report.operations();
         done += report.done();
         restored += report.restored();
+        checkpoints = checkpoints.plus(report.checkpoints());
         report.faults().forEach((fault, times) -> faults.merge(fault, (long) times, Long::sum));
     }
 }

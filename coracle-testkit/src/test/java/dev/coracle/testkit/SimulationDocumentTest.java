@@ -13,6 +13,6 @@ class SimulationDocumentTest {
     void theGuideSaysHowManyFaultsThereAre() throws IOException {
         Path root = Path.of(System.getProperty("coracle.root"));
         String guide = Files.readString(root.resolve("docs/guide/testing-your-state-machine.md"));
-        assertThat(guide).contains("[" + Fault.values().length + " faults]");
+        assertThat(guide).contains("[" + (Fault.values().length - CheckpointFaults.ALL.size()) + " faults]");
     }
 }

@@ -17,16 +17,26 @@ class SimulationLongTest {
 
     @Test
     void fixedSeeds() {
+        run(false, FIXED.multipliedBy(2).dividedBy(3));
+    }
+
+    @Test
+    void fixedSeedsOnDisk() {
+        assertThat(run(true, FIXED.dividedBy(3)).faults().keySet()).containsAll(CheckpointFaults.ALL);
+    }
+
+    private static SeedRange.Sum run(boolean onDisk, Duration time) {
         long begin = System.nanoTime();
         AtomicLong next = new AtomicLong(1);
-        SeedRange.Sum sum = SeedRange.run(() -> {
+        SeedRange.Sum sum = SeedRange.run(onDisk, () -> {
             long seed = next.getAndIncrement();
-            return seed <= SEEDS && System.nanoTime() - begin < FIXED.toNanos() ? seed : -1;
+            return seed <= SEEDS && System.nanoTime() - begin < time.toNanos() ? seed : -1;
         });
         long nanos = System.nanoTime() - begin;
         System.out.printf(
                 "SimulationLongTest: %d seeds in %d s, %d events a second%n",
                 sum.seeds(), nanos / 1_000_000_000, (long) (sum.events() / (nanos / 1e9)));
         assertThat(sum.failures()).isEmpty();
+        return sum;
     }
 }

@@ -62,7 +62,7 @@ class SimulationTest {
 
     @BeforeAll
     static void run() {
-        sum = SeedRange.run(1, SEEDS);
+        sum = SeedRange.run(false, 1, SEEDS);
         System.out.println("SimulationTest: " + sum.seeds() + " seeds, " + sum.events() + " events, " + sum.faults());
     }
 
@@ -72,7 +72,9 @@ class SimulationTest {
         assertThat(sum.done())
                 .as("most of what clients ask is done in spite of all")
                 .isGreaterThan(sum.operations() * 3 / 4);
-        assertThat(sum.faults().keySet()).as("all faults happen").isEqualTo(EnumSet.allOf(Fault.class));
+        assertThat(sum.faults().keySet())
+                .as("all faults happen")
+                .isEqualTo(EnumSet.complementOf(EnumSet.copyOf(CheckpointFaults.ALL)));
         assertThat(sum.restored()).as("snapshots are restored").isGreaterThan(SEEDS);
     }
 

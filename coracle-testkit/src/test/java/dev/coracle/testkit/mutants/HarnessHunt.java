@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** Runs seeds over a copy of the project with a bug in it, in their order, until one shows it. A bug in the store is hunted by the store's simulation. */
+/** Runs seeds over a copy of the project with a bug in it, in their order, until one shows it. Bugs in the store and in checkpoints are hunted by their own simulations. */
 final class HarnessHunt {
     private static final List<Path> FOLDERS = Stream.concat(
                     ProjectCopy.mainClasses(
@@ -44,11 +44,12 @@ final class HarnessHunt {
     }
 
     private static Optional<Found> search(Map<String, String> sources, int seeds) throws Exception {
-        boolean store = sources.keySet().stream().anyMatch(file -> file.startsWith("store/"));
+        String file = sources.keySet().iterator().next();
+        String kind = file.startsWith("store/") ? "store" : file.contains("/checkpoint/") ? "disk" : "plain";
         Map<String, byte[]> changed = ProjectCopy.compile(FOLDERS, sources);
         try (ProjectCopy copy = new ProjectCopy(FOLDERS, changed)) {
             for (long seed = 1; seed <= seeds; seed++) {
-                String invariant = String.valueOf(copy.call("testkit.mutants.SeedWorld", "run", seed, store));
+                String invariant = String.valueOf(copy.call("testkit.mutants.SeedWorld", "run", seed, kind));
                 if (!invariant.isEmpty()) {
                     requireLoaded(copy, sources.keySet());
                     return Optional.of(new Found(invariant, seed));

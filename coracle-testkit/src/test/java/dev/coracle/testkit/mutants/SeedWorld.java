@@ -9,9 +9,14 @@ public final class SeedWorld {
     private SeedWorld() {}
 
     /** Runs the world of a seed; the invariant that does not hold, or an empty text. */
-    public static String run(long seed, boolean store) {
+    public static String run(long seed, String kind) {
         try {
-            (store ? Simulation.ofSharedStructures() : Simulation.ofRegisters()).run(seed);
+            Simulation<?, ?, ?> simulation = switch (kind) {
+                case "store" -> Simulation.ofSharedStructures();
+                case "disk" -> Simulation.ofRegistersOnDisk();
+                default -> Simulation.ofRegisters();
+            };
+            simulation.run(seed);
             return "";
         } catch (Violation found) {
             if (found.invariant() == Invariant.SIMULATION) {

@@ -21,7 +21,7 @@ class StoreBugsTest {
         return StoreBugs.ALL.stream().map(bug -> DynamicTest.dynamicTest(bug.name(), () -> requireFound(bug)));
     }
 
-    private static void requireFound(Mutant bug) throws Exception {
+    static void requireFound(Mutant bug) throws Exception {
         Optional<HarnessHunt.Found> found = HarnessHunt.after(bug, SEEDS);
         System.out.println(bug.name() + ": " + found);
         assertThat(found.map(HarnessHunt.Found::invariant)).as(bug.name()).contains(bug.rule());

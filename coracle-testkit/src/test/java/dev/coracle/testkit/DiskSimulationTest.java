@@ -1,0 +1,37 @@
+package dev.coracle.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/** Worlds with machines on disk; {@code ./coracle simulate --disk} runs any others. */
+class DiskSimulationTest {
+    private static final int SEEDS = 6;
+
+    private static SeedRange.Sum sum;
+
+    @BeforeAll
+    static void run() {
+        sum = SeedRange.run(true, 1, SEEDS);
+    }
+
+    @Test
+    void clustersSurviveTheFaultsOfCheckpoints() {
+        assertThat(sum.failures()).isEmpty();
+        assertThat(sum.faults().keySet()).containsAnyElementsOf(CheckpointFaults.ALL);
+    }
+
+    @Test
+    void checkpointsAreOftenSentInstalledAndStartedFrom() {
+        assertThat(sum.checkpoints().sent()).isGreaterThan(2 * SEEDS);
+        assertThat(sum.checkpoints().installed()).isGreaterThan(2 * SEEDS);
+        assertThat(sum.checkpoints().startedFrom()).isGreaterThan(2 * SEEDS);
+    }
+
+    @Test
+    void theSameSeedGivesTheSameRun() {
+        assertThat(SeedRange.hash(Simulation.ofRegistersOnDisk().run(1)))
+                .isEqualTo(sum.hashes().get(1L));
+    }
+}

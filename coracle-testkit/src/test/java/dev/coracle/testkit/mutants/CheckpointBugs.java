@@ -1,0 +1,58 @@
+package dev.coracle.testkit.mutants;
+
+import dev.coracle.contracts.mutants.Mutant;
+import dev.coracle.testkit.Invariant;
+import java.util.List;
+
+/** The bugs that are planted in the checkpoints of machines on disk. The rule of each is the invariant that must find it. */
+final class CheckpointBugs {
+    static final List<Mutant> ALL = List.of(
+            bug(
+                    "a checkpoint's new file is not synced",
+                    Invariant.SOUND_DISK_ACCEPTED,
+                    "PinnedCheckpoint.java",
+                    "next.tree().sync(name);",
+                    ""),
+            bug(
+                    "a received file is not synced",
+                    Invariant.SOUND_DISK_ACCEPTED,
+                    "CheckpointSink.java",
+                    "receiving.temporary().sync(file.name());",
+                    ""),
+            bug(
+                    "the parent is not synced when a checkpoint gets its name",
+                    Invariant.SOUND_DISK_ACCEPTED,
+                    "Checkpoints.java",
+                    "disk.syncDirectory(parent.root());",
+                    ""),
+            bug(
+                    "a checksum is reused by name",
+                    Invariant.SOUND_DISK_ACCEPTED,
+                    "PinnedCheckpoint.java",
+                    "if (shared) {",
+                    "if (working.has(file.name(), next.files().get(file.name()))) {"),
+            bug(
+                    "a file that changes is linked into the working directory",
+                    Invariant.SOUND_DISK_ACCEPTED,
+                    "DiskMachine.java",
+                    "if (!machine.neverChanges(file.name())) {",
+                    "if (file.size() == 0) {"),
+            bug(
+                    "a machine is closed while a state is pinned",
+                    Invariant.OPEN_BEFORE_USE,
+                    "DiskMachine.java",
+                    "pin.close();",
+                    ""),
+            bug(
+                    "a checkpoint that was sent is never deleted",
+                    Invariant.ONE_CHECKPOINT_KEPT,
+                    "CheckpointStore.java",
+                    "closeQuietly(packer);\n            hold.close();",
+                    "if (!whole) { hold.close(); }"));
+
+    private CheckpointBugs() {}
+
+    private static Mutant bug(String name, Invariant broken, String file, String oldText, String newText) {
+        return new Mutant(name, broken.name(), "internal/checkpoint/" + file, oldText, newText);
+    }
+}
