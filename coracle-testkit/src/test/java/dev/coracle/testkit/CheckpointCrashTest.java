@@ -1,0 +1,179 @@
+package dev.coracle.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.coracle.Codec;
+import dev.coracle.Raft;
+import dev.coracle.sim.SimDisk;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Ends a member with a machine on disk at each of its disk operations in turn. It must come back with all that was written. */
+@Tag("long")
+@Tag("background")
+class CheckpointCrashTest {
+    private static final Duration PATIENCE = Duration.ofSeconds(20);
+
+    /** Commands of this size fill several segments, so that the log cannot stand in for a lost checkpoint. */
+    private static final String FILLER = "put filler " + "x".repeat(1_500);
+
+    enum Act {
+        /** A sole member takes a checkpoint, and purges the one before. */
+        SNAPSHOT,
+        /** A sole member starts from a checkpoint, with the remains of an unfinished one. */
+        START,
+        /** A follower receives a checkpoint, installs it, and purges its own. */
+        RECEIVE,
+        /** The leader sends a checkpoint. */
+        SEND
+    }
+
+    enum End {
+        /** Any of the unsynced changes survive. */
+        POWER_CUT,
+        /** None of them does. */
+        POWER_CUT_LOSING_ALL,
+        /** The next process sees them, and the power is cut when it has started. */
+        KILL_THEN_POWER_CUT
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void nothingIsLost(Act act) throws IOException {
+        for (End end : End.values()) {
+            int operation = 1;
+            while (isReached(act, end, operation)) {
+                operation++;
+            }
+            System.out.println("CheckpointCrashTest: " + act + ", " + end + ": " + (operation - 1) + " operations");
+            assertThat(operation).isGreaterThan(act == Act.SEND ? 5 : 25);
+        }
+    }
+
+    private static boolean isReached(Act act, End end, int operation) throws IOException {
+        try (Run run = new Run(act == Act.RECEIVE || act == Act.SEND ? 3 : 1)) {
+            return run.isReached(act, end, operation);
+        } catch (AssertionError | RuntimeException e) {
+            throw new AssertionError(act + ", " + end + " at operation " + operation, e);
+        }
+    }
+
+    /** The same seed each time, so that all runs are alike up to their end. */
+    private static final class Run implements AutoCloseable {
+        private final SimulatedCluster<String, String> cluster = new SimulatedCluster<>(
+                1,
+                RegisterMachine::new,
+                Codec.utf8(),
+                Codec.utf8(),
+                builder -> builder.catchUpEntries(0).segmentBytes(8_192));
+        private final DiskMachines machines = new DiskMachines(cluster, new SplittableRandom(1));
+        private int written;
+        private boolean reached;
+
+        Run(int members) {
+            assertThat(machines.comesFromHeap()).isFalse();
+            cluster.setDiskMachines(machines);
+            for (int host = 0; host < members; host++) {
+                cluster.addHost();
+            }
+            for (int host = 0; host < members; host++) {
+                start(host);
+            }
+            until(() -> cluster.leader() >= 0);
+            for (int round = 0; round < 2; round++) {
+                write();
+                for (int host = 0; host < members; host++) {
+                    cluster.member(host).snapshot().join();
+                }
+            }
+        }
+
+        boolean isReached(Act act, End end, int operation) throws IOException {
+            int leader = cluster.leader();
+            int follower = (leader + 1) % cluster.hosts();
+            int victim = act == Act.SEND ? leader : follower;
+            SimDisk disk = cluster.host(victim).disk();
+            if (act == Act.START) {
+                write();
+                cluster.kill(victim);
+                disk.process().createDirectories(DiskMachines.CHECKPOINTS.resolve("00000000000000ff-1.tmp/half"));
+            } else if (act == Act.SNAPSHOT) {
+                write();
+            } else {
+                cluster.isolate(follower);
+                write();
+                cluster.member(leader).snapshot().join();
+                cluster.run(SimulatedCluster.TICK.multipliedBy(2));
+            }
+
+            int[] left = {operation};
+            disk.setFault((kind, path) -> {
+                if (--left[0] <= 0) {
+                    reached = true;
+                    throw new SimDisk.PowerOffException();
+                }
+            });
+            switch (act) {
+                case SNAPSHOT -> cluster.onMember(victim, "Raft.snapshot/0", Raft::snapshot);
+                case START -> start(victim);
+                case RECEIVE, SEND -> cluster.mend();
+            }
+            if (!cluster.runUntil(() -> reached, Duration.ofMillis(300))) {
+                assertThat(machines.counts().installed()).isEqualTo(cluster.hosts() > 1 ? 1 : 0);
+                return false;
+            }
+
+            cluster.kill(victim);
+            disk.clearFault();
+            if (end == End.KILL_THEN_POWER_CUT) {
+                start(victim);
+                until(() -> cluster.member(victim) != null);
+                cluster.kill(victim);
+            }
+            SplittableRandom chance = new SplittableRandom(operation);
+            disk.crashKeeping(change -> end != End.POWER_CUT_LOSING_ALL && chance.nextBoolean());
+            start(victim);
+            requireAllWritten();
+            return true;
+        }
+
+        private void start(int host) {
+            cluster.startFirst(host, cluster.hosts());
+        }
+
+        private void write() {
+            for (int i = 0; i < 12; i++) {
+                cluster.member(cluster.leader()).propose(FILLER).join();
+                cluster.member(cluster.leader()).propose("add count 1").join();
+                written++;
+            }
+        }
+
+        private void requireAllWritten() {
+            for (int each = 0; each < cluster.hosts(); each++) {
+                int host = each;
+                until(() -> cluster.member(host) != null || cluster.startFailure(host) != null);
+                assertThat(cluster.startFailure(host)).isNull();
+                until(() -> cluster.leader() >= 0);
+                CompletableFuture<String> count =
+                        cluster.member(host, RegisterMachine.class).read(state -> state.get("count"));
+                assertThat(count.join()).isEqualTo(String.valueOf(written));
+            }
+        }
+
+        private void until(BooleanSupplier condition) {
+            assertThat(cluster.runUntil(condition, PATIENCE)).as("%s", cluster).isTrue();
+        }
+
+        @Override
+        public void close() {
+            cluster.close();
+        }
+    }
+}
