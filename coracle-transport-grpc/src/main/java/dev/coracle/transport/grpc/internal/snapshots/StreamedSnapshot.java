@@ -46,6 +46,8 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
     /** The transfer fails after this many consecutive connections without progress. */
     private static final int MAX_ATTEMPTS_WITHOUT_PROGRESS = 5;
 
+    private static final long STORAGE_PAUSE_MILLIS = 1_000;
+
     /** How many chunks are sent before the thread is yielded to other transfers. */
     private static final int CHUNKS_PER_TURN = 16;
 
@@ -137,15 +139,21 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
     }
 
     /** Handles the end of an attempt: schedules a retry or ends the transfer. */
-    private void onClosed(@Nullable String failure, boolean retryable) {
+    private void onClosed(@Nullable String failure, Status status) {
         current = null;
-        if (failure != null && retryable && cancelReason() == null) {
+        if (failure != null && isRetryable(status) && cancelReason() == null) {
             interrupted(failure);
         } else {
             synchronized (this) {
                 cancelResumeTimer();
             }
-            end(failure);
+            if (status.getCode() == Status.Code.INTERNAL) {
+                // The receiver could not store it. The leader would begin the next transfer with its next heartbeat.
+                pause();
+                resources.scheduler().later(() -> end(failure), STORAGE_PAUSE_MILLIS);
+            } else {
+                end(failure);
+            }
         }
     }
 
@@ -387,7 +395,7 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
             } else {
                 channel.shutdown();
             }
-            onClosed(failure(status), isRetryable(status));
+            onClosed(failure(status), status);
         }
 
         private @Nullable String failure(Status status) {
