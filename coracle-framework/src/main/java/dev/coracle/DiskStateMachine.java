@@ -33,7 +33,7 @@ public interface DiskStateMachine<C, R extends @Nullable Object> extends StateMa
     /**
      * Creates the directory {@code target} with files from which {@link #open} gets all that was applied. Files that never
      * change should be hard links; others must be copies. No command is applied meanwhile. The member syncs the files.
-     * Names must be printable ASCII, and empty directories are not kept.
+     * Names must be printable ASCII without colons and backslashes, and empty directories are not kept.
      *
      * <p>An exception fails only this snapshot.
      */

@@ -5,6 +5,7 @@ import dev.coracle.codec.EtcdConfChangeCodec;
 import dev.coracle.internal.application.ApplicationCode;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.checkpoint.CheckpointStore;
+import dev.coracle.internal.checkpoint.Checkpoints;
 import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.StoredMembers;
 import dev.coracle.internal.raftify.RaftifyFormat;
@@ -129,6 +130,17 @@ public final class Inspector<C> {
                             : metadataText(contents, file, head, format, notes));
             out.flush();
         });
+    }
+
+    /**
+     * Verifies the files of a {@link DiskStateMachine}'s newest checkpoint. The member may be running.
+     *
+     * @param snapshots the folder {@code snap} of a data directory
+     * @return the first fault; empty if there is none, or no checkpoint
+     */
+    public static Optional<String> findCheckpointDamage(Path snapshots) {
+        Disk files = new FileDisk();
+        return new Checkpoints(files, FileSnapshotStore.forReading(files, snapshots, 0)).findDamage();
     }
 
     /** What to do with a log that was found. */

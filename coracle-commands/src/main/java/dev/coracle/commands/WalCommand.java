@@ -1,5 +1,6 @@
 package dev.coracle.commands;
 
+import dev.coracle.Inspector;
 import dev.coracle.node.Disk;
 import dev.coracle.node.FileDisk;
 import dev.coracle.node.StorageException;
@@ -11,7 +12,10 @@ import dev.coracle.wal.WalVerify;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -95,7 +99,7 @@ public final class WalCommand implements Runnable {
                             arity = "0..1",
                             description = "Its snapshots; default: where they usually are.")
                     Path snapshots) {
-        WalVerify.Report report = WalVerify.verify(disk, directory, snapshots);
+        WalVerify.Report report = check(directory, snapshots);
         report.lines().forEach(out()::println);
         return report.verdict().exitStatus();
     }
@@ -126,7 +130,7 @@ public final class WalCommand implements Runnable {
 
     private int repairOrExplain(Path directory, boolean wipe, boolean yes, boolean force)
             throws IOException, StorageException {
-        WalVerify.Report report = WalVerify.verify(disk, directory, null);
+        WalVerify.Report report = check(directory, null);
         report.lines().forEach(out()::println);
         if (report.verdict() == WalVerdict.NO_LOG) {
             return report.verdict().exitStatus();
@@ -142,6 +146,22 @@ public final class WalCommand implements Runnable {
         Confirmation.require(
                 "This node loses its identity and all its data (moved aside, not deleted).", directory, yes);
         return wipe(directory);
+    }
+
+    /** Verifies a log, its snapshots, and the files of a checkpoint. */
+    private WalVerify.Report check(Path directory, @Nullable Path snapshots) {
+        WalVerify.Report report = WalVerify.verify(disk, directory, snapshots);
+        Optional<String> damage = report.usable()
+                ? Inspector.findCheckpointDamage(snapshots == null ? directory.resolve("snap") : snapshots)
+                : Optional.empty();
+        if (damage.isEmpty()) {
+            return report;
+        }
+        // The last line has the verdict.
+        List<String> lines =
+                new ArrayList<>(report.lines().subList(0, report.lines().size() - 1));
+        lines.add("damaged: " + damage.get());
+        return new WalVerify.Report(WalVerdict.DAMAGED, false, lines);
     }
 
     private void explain(Path directory, WalVerify.Report report) {

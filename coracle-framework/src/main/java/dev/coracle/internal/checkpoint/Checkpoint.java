@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 /** A checkpoint's directory, and the list to which its files must correspond. */
 record Checkpoint(FileTree tree, FileList list) {
     static final String WRONG_CHECKSUM = "does not match its checksum";
+    static final String BROKEN_SUFFIX = ".broken";
 
     /** A file is not as it is listed. */
     static final class DamagedException extends StorageException {
@@ -37,7 +38,9 @@ record Checkpoint(FileTree tree, FileList list) {
     String faultOf(FileList.File file, boolean read) throws IOException {
         Disk.Attributes found = tree.find(file.name());
         if (found == null || found.kind() != Disk.Attributes.Kind.FILE) {
-            return "is missing";
+            return tree.find(file.name() + BROKEN_SUFFIX) == null
+                    ? "is missing"
+                    : "was found damaged, and has the suffix " + BROKEN_SUFFIX + " since";
         }
         if (found.size() != file.size()) {
             return "has " + found.size() + " bytes instead of " + file.size();
@@ -50,6 +53,7 @@ record Checkpoint(FileTree tree, FileList list) {
     DamagedException damaged(FileList.File file, String fault) {
         return new DamagedException("the checkpoint's file " + tree.path(file.name()) + " " + fault
                 + ". Restore the file, or remove this member from the cluster and let it join again with an empty"
-                + " directory");
+                + " directory; without other members, restore a backup. If the state machine wrote to the file, mend its"
+                + " checkpoint or neverChanges first");
     }
 }

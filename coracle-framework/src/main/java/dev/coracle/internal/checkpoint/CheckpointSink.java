@@ -59,9 +59,19 @@ final class CheckpointSink implements SnapshotStore.Sink {
         FileList list = manifest.files();
         if (list != null && receiving == null) {
             FileTree temporary = hold.newTemporary();
+            temporary.createDirectories(list);
+            requireRoom(temporary, list);
             receiving = new Receiving(temporary, list, new Unpacker(temporary, list));
         }
         (receiving == null ? snap.data() : receiving.unpacker()).write(bytes, offset + taken, length - taken);
+    }
+
+    private static void requireRoom(FileTree tree, FileList list) throws IOException {
+        long usableBytes = tree.disk().usableSpace(tree.root());
+        if (usableBytes < list.totalBytes()) {
+            throw new IOException("the checkpoint needs " + list.totalBytes() + " bytes, and the disk of "
+                    + tree.root().getParent() + " has " + usableBytes + " free. Make room");
+        }
     }
 
     private void requireUnbroken() throws IOException {
@@ -80,6 +90,8 @@ final class CheckpointSink implements SnapshotStore.Sink {
             for (FileList.File file : receiving.list().files()) {
                 receiving.temporary().sync(file.name());
             }
+            // Files that are newer than their checkpoint's directory would be read at every start.
+            receiving.temporary().touch();
             hold.publish(receiving.temporary(), receiving.list());
         }
         snap.commit();

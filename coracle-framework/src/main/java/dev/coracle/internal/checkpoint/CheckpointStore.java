@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
 import java.util.List;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,16 +33,20 @@ public final class CheckpointStore implements SnapshotStore {
 
     private final DamageListener listener;
 
-    private CheckpointStore(Checkpoints checkpoints, boolean whole, DamageListener listener) {
+    /** Releases a checkpoint that was read, which may delete it. */
+    private final Executor releaser;
+
+    private CheckpointStore(Checkpoints checkpoints, boolean whole, DamageListener listener, Executor releaser) {
         this.checkpoints = checkpoints;
         this.snapshots = checkpoints.snapshots();
         this.whole = whole;
         this.listener = listener;
+        this.releaser = releaser;
     }
 
     /** The manifests alone. */
     public static SnapshotStore forNode(Checkpoints checkpoints) {
-        return new CheckpointStore(checkpoints, false, (checkpoint, file, damage) -> {});
+        return new CheckpointStore(checkpoints, false, (checkpoint, file, damage) -> {}, Runnable::run);
     }
 
     /** The manifests, for a process that has not locked the data directory and so must change nothing. */
@@ -53,12 +58,16 @@ public final class CheckpointStore implements SnapshotStore {
 
     /** Whole streams, for a member that does not run. */
     public static SnapshotStore forStreams(Checkpoints checkpoints) {
-        return new CheckpointStore(checkpoints, true, (checkpoint, file, damage) -> {});
+        return new CheckpointStore(checkpoints, true, (checkpoint, file, damage) -> {}, Runnable::run);
     }
 
-    /** Whole streams, for the member that runs a machine. */
-    public static SnapshotStore forStreams(Checkpoints checkpoints, DiskMachine machine) {
-        return new CheckpointStore(checkpoints, true, machine::onDamage);
+    /**
+     * Whole streams, for the member that runs a machine.
+     *
+     * @param worker deletes checkpoints, since a transfer may end on a thread that must not wait
+     */
+    public static SnapshotStore forStreams(Checkpoints checkpoints, DiskMachine machine, Executor worker) {
+        return new CheckpointStore(checkpoints, true, machine::onDamage, worker);
     }
 
     @Override
@@ -117,7 +126,7 @@ public final class CheckpointStore implements SnapshotStore {
     @Override
     public void purge(long group, EntryId newest, int keep) throws StorageException {
         snapshots.purge(group, newest, keep);
-        checkpoints.sweep();
+        checkpoints.onPurged();
     }
 
     private final class CheckpointSource implements Source {
@@ -159,7 +168,7 @@ public final class CheckpointStore implements SnapshotStore {
         @Override
         public void close() {
             closeQuietly(packer);
-            hold.close();
+            releaser.execute(hold::close);
         }
     }
 }

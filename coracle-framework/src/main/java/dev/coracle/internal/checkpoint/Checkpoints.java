@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +42,9 @@ public final class Checkpoints implements AutoCloseable {
     private final List<Hold> holds = new ArrayList<>();
 
     private long temporaries;
+
+    /** Used only by the snapshot writer. */
+    private Runnable afterPurge = () -> {};
 
     /** Once set, no directory is published or deleted. Written while synchronized. */
     private volatile boolean closed;
@@ -141,6 +145,22 @@ public final class Checkpoints implements AutoCloseable {
         }
     }
 
+    /** Reads all files of the newest checkpoint, which a running member may replace meanwhile, and describes a fault. */
+    public Optional<String> findDamage() {
+        Checkpoint checkpoint = newest();
+        try {
+            if (checkpoint != null) {
+                checkpoint.check(true);
+            }
+        } catch (IOException | Checkpoint.DamagedException e) {
+            Checkpoint now = newest();
+            if (checkpoint != null && now != null && now.tree().equals(checkpoint.tree())) {
+                return Optional.of(e instanceof IOException ? "the checkpoint cannot be read: " + e : e.getMessage());
+            }
+        }
+        return Optional.empty();
+    }
+
     /** Keeps a sound directory of the same name, which a {@code .snap} file may need, and deletes a damaged one. */
     private boolean maybeKeep(Checkpoint existing) throws IOException {
         if (!disk.exists(existing.tree().root())) {
@@ -153,6 +173,16 @@ public final class Checkpoints implements AutoCloseable {
             existing.tree().delete();
             return false;
         }
+    }
+
+    /** Runs an action when the log has recorded a newer snapshot. */
+    void afterNextPurge(Runnable action) {
+        afterPurge = action;
+    }
+
+    void onPurged() {
+        sweep();
+        afterPurge.run();
     }
 
     /** Deletes the directories that nobody needs. After a failure, the next call tries again. */
@@ -200,7 +230,7 @@ public final class Checkpoints implements AutoCloseable {
         requireOpen();
         closed = last;
         Path path = checkpoint.tree().path(file.name());
-        Path aside = checkpoint.tree().path(file.name() + ".broken");
+        Path aside = checkpoint.tree().path(file.name() + Checkpoint.BROKEN_SUFFIX);
         disk.rename(path, aside);
         checkpoint.tree().syncDirectories(checkpoint.list());
         LOG.warn("the damaged file {} is kept as {}", path, aside);

@@ -7,7 +7,6 @@ import dev.coracle.internal.base.Logging;
 import dev.coracle.internal.settings.Version;
 import dev.coracle.internal.state.MachineSnapshots;
 import dev.coracle.node.Disk;
-import dev.coracle.node.DiskFile;
 import dev.coracle.node.StorageException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -15,6 +14,7 @@ import java.io.PushbackInputStream;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -25,19 +25,15 @@ import org.slf4j.LoggerFactory;
  * opened; nothing that was in the working directory before counts. Called on the applier unless stated otherwise.
  */
 public final class DiskMachine implements MachineSnapshots {
-    /** The name of the working directory in a data directory. */
-    public static final String NAME = "state";
-
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
     private final DiskStateMachine<?, ?> machine;
-    private final Disk disk;
-    private final FileTree working;
+    private final WorkingDirectory working;
     private final Checkpoints checkpoints;
     private final Consumer<StorageException> stop;
+    private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
 
     private boolean open;
-    private boolean warnedOfCopies;
 
     /** The last pinned state that is no checkpoint. At most one is in use at a time. */
     private @Nullable RevocablePin pin;
@@ -57,8 +53,7 @@ public final class DiskMachine implements MachineSnapshots {
             Checkpoints checkpoints,
             Consumer<StorageException> stop) {
         this.machine = machine;
-        this.disk = disk;
-        this.working = new FileTree(disk, dataDirectory.resolve(NAME));
+        this.working = new WorkingDirectory(disk, dataDirectory, checkpoints);
         this.checkpoints = checkpoints;
         this.stop = stop;
     }
@@ -91,12 +86,12 @@ public final class DiskMachine implements MachineSnapshots {
         int first = rest.read();
         if (first >= 0) {
             rest.unread(first);
-            prepare(() -> unpack(list, rest));
+            prepare(() -> working.fill(list, rest));
             open();
             return;
         }
         Checkpoint checkpoint = checkpoints.of(index, list);
-        prepare(() -> fillFrom(checkpoint));
+        prepare(() -> working.fill(checkpoint, machine::neverChanges));
         try {
             open();
         } catch (StorageException e) {
@@ -115,76 +110,26 @@ public final class DiskMachine implements MachineSnapshots {
             throw failure("the state machine cannot be closed for a leader's snapshot", e, "Start the member again");
         }
         try {
-            checkpoints.requireOpen();
-            disk.createDirectories(working.root());
-            working.deleteContents();
+            working.clear();
             filler.fill();
         } catch (IOException e) {
             throw failure(
-                    working.root() + " cannot be prepared", e, "Check the disk and its free space, then start again");
+                    working.path() + " cannot be prepared", e, "Check the disk and its free space, then start again");
         }
     }
 
     private void open() throws StorageException {
         try {
-            machine.open(working.root());
+            machine.open(working.path());
         } catch (Exception e) {
-            throw failure(
-                    "the state machine cannot open " + working.root(),
-                    e,
-                    "Leave the data directory as it is, remove the cause, and start again");
+            throw new StorageException(
+                    "the state machine cannot open " + working.path() + ": " + ApplicationCode.describe(e), e);
         }
         open = true;
     }
 
     private static StorageException failure(String what, Exception cause, String advice) {
         return new StorageException(what + ": " + ApplicationCode.describe(cause) + ". " + advice, cause);
-    }
-
-    private void fillFrom(Checkpoint checkpoint) throws IOException, StorageException {
-        working.createDirectories(checkpoint.list());
-        for (FileList.File file : checkpoint.list().files()) {
-            if (!machine.neverChanges(file.name())) {
-                copy(checkpoint, file);
-                continue;
-            }
-            try {
-                disk.link(checkpoint.tree().path(file.name()), working.path(file.name()));
-            } catch (IOException noLink) {
-                copy(checkpoint, file);
-                warnOfCopies(noLink);
-            }
-        }
-    }
-
-    private void copy(Checkpoint checkpoint, FileList.File file) throws IOException, StorageException {
-        try (DiskFile copy = disk.open(working.path(file.name()), Disk.Mode.CREATE_NEW)) {
-            FileList.File found = checkpoint.tree().read(file.name(), (piece, position) -> {
-                checkpoints.requireOpen();
-                copy.write(piece, position);
-            });
-            if (!found.equals(file)) {
-                throw checkpoint.damaged(file, Checkpoint.WRONG_CHECKSUM);
-            }
-        }
-    }
-
-    private void warnOfCopies(IOException cause) {
-        if (!warnedOfCopies) {
-            warnedOfCopies = true;
-            LOG.warn(
-                    "files cannot be linked into {}, so starts and snapshots copy the whole state: {}. Put the whole"
-                            + " data directory on one file system that has hard links",
-                    working.root(),
-                    cause.toString());
-        }
-    }
-
-    private void unpack(FileList list, InputStream files) throws IOException {
-        try (Unpacker unpacker = new Unpacker(working, list)) {
-            files.transferTo(unpacker);
-            unpacker.finish();
-        }
     }
 
     @Override
@@ -233,7 +178,7 @@ public final class DiskMachine implements MachineSnapshots {
      * that one too, so the member stops.
      */
     void onDamage(Checkpoint checkpoint, FileList.File file, StorageException damage) throws IOException {
-        boolean inUse = working.has(file.name(), checkpoint.tree().find(file.name()));
+        boolean inUse = working.shares(file.name(), checkpoint.tree().find(file.name()));
         try {
             checkpoints.setAside(checkpoint, file, inUse);
         } finally {
@@ -249,7 +194,14 @@ public final class DiskMachine implements MachineSnapshots {
             close();
         } catch (Throwable thrown) {
             LOG.error("closing the state machine failed: {}", ApplicationCode.describe(thrown));
+        } finally {
+            ended.complete(true);
         }
+    }
+
+    @Override
+    public CompletableFuture<?> filesReleased() {
+        return ended;
     }
 
     private void close() throws Exception {

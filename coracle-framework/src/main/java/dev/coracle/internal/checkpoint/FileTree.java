@@ -72,6 +72,16 @@ public record FileTree(Disk disk, Path root) {
         disk.syncDirectory(root);
     }
 
+    /** Sets the root's time of modification to now. */
+    void touch() throws IOException {
+        int number = 0;
+        while (find(number + ".tmp") != null) {
+            number++;
+        }
+        disk.createDirectories(path(number + ".tmp"));
+        disk.delete(path(number + ".tmp"));
+    }
+
     void sync(String name) throws IOException {
         try (DiskFile file = disk.open(path(name), Disk.Mode.READ)) {
             file.sync();

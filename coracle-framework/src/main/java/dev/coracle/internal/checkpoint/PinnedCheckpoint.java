@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 final class PinnedCheckpoint implements MachineSnapshots.PinnedFiles {
     private final Checkpoints checkpoints;
     private final Checkpoints.Hold hold;
-    private final FileTree working;
+    private final WorkingDirectory working;
     private final Consumer<StorageException> stop;
     private final LongConsumer onPublished;
 
@@ -42,7 +42,7 @@ final class PinnedCheckpoint implements MachineSnapshots.PinnedFiles {
     PinnedCheckpoint(
             Checkpoints checkpoints,
             long index,
-            FileTree working,
+            WorkingDirectory working,
             Consumer<StorageException> stop,
             LongConsumer onPublished) {
         this.checkpoints = checkpoints;
@@ -62,9 +62,12 @@ final class PinnedCheckpoint implements MachineSnapshots.PinnedFiles {
             }
             SortedMap<String, Disk.Attributes> files = tree.files();
             for (Map.Entry<String, Disk.Attributes> file : files.entrySet()) {
-                copiedBytes += working.has(file.getKey(), file.getValue())
-                        ? 0
-                        : file.getValue().size();
+                if (!working.shares(file.getKey(), file.getValue())) {
+                    copiedBytes += file.getValue().size();
+                    if (machine.neverChanges(file.getKey())) {
+                        working.onUnshared(file.getKey());
+                    }
+                }
             }
             taken = new Taken(tree, files);
         } catch (Exception e) {
@@ -105,8 +108,13 @@ final class PinnedCheckpoint implements MachineSnapshots.PinnedFiles {
             for (FileList.File file : previous.list().files()) {
                 Disk.Attributes found = previous.tree().find(file.name());
                 boolean shared = next.tree().has(file.name(), found);
-                if ((shared || working.has(file.name(), found)) && previous.faultOf(file, false) != null) {
-                    throw stopForChange(previous.tree(), file.name());
+                if ((shared || working.shares(file.name(), found)) && previous.faultOf(file, false) != null) {
+                    StorageException reason = modified(previous.tree(), file.name());
+                    if (shared) {
+                        throw stopNow(reason);
+                    }
+                    // The new checkpoint has a sound copy, from which a mended application can start.
+                    checkpoints.afterNextPurge(() -> stop.accept(reason));
                 }
                 if (shared) {
                     unchanged.put(file.name(), file);
@@ -120,16 +128,19 @@ final class PinnedCheckpoint implements MachineSnapshots.PinnedFiles {
         FileList.File file = next.tree().read(name, (piece, position) -> checkpoints.requireOpen());
         next.tree().sync(name);
         if (!Objects.equals(next.tree().find(name), next.files().get(name))) {
-            throw stopForChange(next.tree(), name);
+            throw stopNow(modified(next.tree(), name));
         }
         return file;
     }
 
-    private IOException stopForChange(FileTree checkpoint, String name) {
-        StorageException reason = new StorageException("the checkpoint's file " + checkpoint.path(name)
+    private static StorageException modified(FileTree checkpoint, String name) {
+        return new StorageException("the checkpoint's file " + checkpoint.path(name)
                 + " was modified. If the state machine writes to it, checkpoint must copy it and neverChanges must be"
                 + " false for it. If this member does not start again, remove it from the cluster and let it join with"
                 + " an empty directory");
+    }
+
+    private IOException stopNow(StorageException reason) {
         stop.accept(reason);
         return new IOException(reason.getMessage(), reason);
     }

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/** Splits a stream into the files of a list, and checks each of them. Syncs nothing. */
+/** Splits a stream into the files of a list, and checks each of them. Their directories must exist. Syncs nothing. */
 final class Unpacker extends OutputStream {
     private final FileTree target;
     private final List<FileList.File> files;
@@ -24,10 +24,9 @@ final class Unpacker extends OutputStream {
 
     private long position;
 
-    Unpacker(FileTree target, FileList list) throws IOException {
+    Unpacker(FileTree target, FileList list) {
         this.target = target;
         files = list.files();
-        target.createDirectories(list);
     }
 
     @Override

@@ -85,8 +85,11 @@ public record ClusterFile(
 
     private static final String TEMPORARY = NAME + ".tmp";
 
-    /** Format 2 is written only with a floor. It keeps out the releases that would not check the floor. */
-    private static final int FORMAT = 2;
+    /**
+     * Format 2 is written only with a floor. It keeps out the releases that would not check the floor. Format 3 is the same
+     * for a floor with checkpoints, and keeps out the tools that would back them up without their files.
+     */
+    private static final int FORMAT = 3;
 
     private static final int MAX_BYTES = 16 << 20;
 
@@ -218,7 +221,7 @@ public record ClusterFile(
 
     private String text() {
         StringBuilder text = new StringBuilder();
-        line(text, "format", Integer.toString(floor.isNone() ? 1 : FORMAT));
+        line(text, "format", Integer.toString(floor.isNone() ? 1 : floor.covers(Version.CHECKPOINTS) ? FORMAT : 2));
         if (!floor.isNone()) {
             line(text, "lowest-level", Integer.toString(floor.level()));
             line(text, "lowest-application-version", Integer.toString(floor.application()));
@@ -291,7 +294,7 @@ public record ClusterFile(
                 }
             }
             String format = value(path, values, "format");
-            if (!format.equals("1") && !format.equals(Integer.toString(FORMAT))) {
+            if (!format.matches("[1-" + FORMAT + "]")) {
                 throw new StorageException(path + " has format " + format + ", this version reads format " + FORMAT
                         + ": start the version that wrote it, or a newer one");
             }

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -71,6 +72,9 @@ public final class DataDirectory implements AutoCloseable {
 
     /** Written under this object's lock, before {@link #close} takes {@link #startsLock}. */
     private volatile boolean closed;
+
+    /** What {@link #close} leaves the directory locked for. Guarded by this. */
+    private CompletableFuture<?> lastWriter = CompletableFuture.completedFuture(true);
 
     private DataDirectory(
             @Nullable Disk disk, Path path, String logName, @Nullable DiskFile lock, @Nullable ClusterFile file) {
@@ -429,6 +433,11 @@ public final class DataDirectory implements AutoCloseable {
         return free;
     }
 
+    /** Delays the unlocking, because a state machine that hangs could overwrite the files of the next member. */
+    public synchronized void keepLockedUntil(CompletableFuture<?> released) {
+        lastWriter = released;
+    }
+
     /** Unlocks the directory. Waits for a write in progress, so that nothing is written without the lock. */
     @Override
     public synchronized void close() {
@@ -436,8 +445,12 @@ public final class DataDirectory implements AutoCloseable {
         synchronized (startsLock) {
             starts = null;
         }
-        if (lock != null) {
-            close(lock);
+        DiskFile held = lock;
+        if (held != null && lastWriter.isDone()) {
+            close(held);
+        } else if (held != null) {
+            LOG.warn("{} stays locked until the state machine returns, or this process ends", path);
+            var unused = lastWriter.thenRun(() -> close(held));
         }
     }
 

@@ -18,6 +18,7 @@ import dev.coracle.raft.SnapshotMetadata;
 import dev.coracle.wal.FileSnapshotStore;
 import dev.coracle.wal.WalLogStore;
 import dev.coracle.wal.WalOptions;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
@@ -48,13 +49,15 @@ public record Stores(
     /**
      * @param machine takes and restores snapshots, unless the machine of the settings is on disk
      * @param stop stops the member
+     * @param worker may wait for the disk
      */
     public static Stores open(
             Settings<?, ?, ?> settings,
             World world,
             DataDirectory directory,
             StateMachine<?, ?> machine,
-            Consumer<StorageException> stop)
+            Consumer<StorageException> stop,
+            Executor worker)
             throws StorageException {
         if (settings.inMemory) {
             MemorySnapshotStore snapshots = new MemorySnapshotStore();
@@ -70,7 +73,7 @@ public record Stores(
         DiskMachine diskMachine = new DiskMachine(onDisk, world.disk(), directory.path(), checkpoints, stop);
         return new Stores(
                 CheckpointStore.forNode(checkpoints),
-                CheckpointStore.forStreams(checkpoints, diskMachine),
+                CheckpointStore.forStreams(checkpoints, diskMachine, worker),
                 diskMachine,
                 () -> {
                     LogStore opened = log.open();

@@ -231,7 +231,9 @@ final class DirectorySetup {
         // If the system picks the port, the real address is written with the first log entry.
         Member only = Member.voter(id, settings.raftAddress);
         long clusterId = newClusterId(dialect, List.of(only));
-        return file(dialect, clusterId, id, incarnation, List.of(only), addresses(List.of(only)));
+        ClusterFile founded = file(dialect, clusterId, id, incarnation, List.of(only), addresses(List.of(only)));
+        // So that no machine on the heap joins before the log requires checkpoints.
+        return settings.isOnDisk() ? founded.withFloor(Version.CHECKPOINTS) : founded;
     }
 
     /** Several initial members must all derive the same id. A single founder must not repeat an earlier id. */

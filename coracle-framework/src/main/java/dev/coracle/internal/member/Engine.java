@@ -172,7 +172,7 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
         timer = resources.timer;
         timing = resources.timing;
         machine = new MachineUse<>(settings.machine, settings.applied);
-        stores = Stores.open(settings, world, directory, machine, lifecycle::fail);
+        stores = Stores.open(settings, world, directory, machine, lifecycle::fail, resources.backupWorker::execute);
         transfers = new TransferTracker(stores.streams());
 
         long firstSequence = world.random().nextLong();

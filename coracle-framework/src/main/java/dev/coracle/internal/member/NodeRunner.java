@@ -1,6 +1,5 @@
 package dev.coracle.internal.member;
 
-import dev.coracle.DiskStateMachine;
 import dev.coracle.StartException;
 import dev.coracle.StopReason;
 import dev.coracle.World;
@@ -141,7 +140,7 @@ final class NodeRunner {
                 .electionTicks(settings.electionTicks)
                 .heartbeatTicks(settings.heartbeatTicks)
                 .snapshotIntervalNanos(settings.snapshotInterval.toNanos())
-                .checkpoints(settings.applied instanceof DiskStateMachine)
+                .checkpoints(settings.isOnDisk())
                 // The framework's own commands are small, and must fit, too.
                 .maxProposalBytes(Math.max(settings.maxEntryBytes, 4_096)
                         + replica.format().overheadBytes())
@@ -165,11 +164,15 @@ final class NodeRunner {
         }
     }
 
-    /** Lets another member use the state machine, unless a thread hangs in it. */
+    /** Lets another member use the state machine and its files, unless a thread hangs in it. */
     synchronized void releaseMachine() {
         if (usesMachine) {
             RaftNode ended = node.get();
-            machine.end(ended != null && ended.hasAbandonedStateMachine());
+            boolean hanging = ended != null && ended.hasAbandonedStateMachine();
+            machine.end(hanging);
+            if (hanging) {
+                directory.keepLockedUntil(stores.machine().filesReleased());
+            }
         }
     }
 }

@@ -51,6 +51,10 @@ public record Version(int level, int application) {
         return level >= other.level && application >= other.application;
     }
 
+    public boolean hasCheckpointsUnlike(Version other) {
+        return covers(CHECKPOINTS) && !other.covers(CHECKPOINTS);
+    }
+
     /** The lowest version that covers both. */
     public Version max(Version other) {
         return new Version(Math.max(level, other.level), Math.max(application, other.application));

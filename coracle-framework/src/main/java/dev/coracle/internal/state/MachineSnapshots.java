@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /** How the application's state gets into the snapshots behind their head, and back. Called on the applier thread. */
 public interface MachineSnapshots {
@@ -58,4 +59,9 @@ public interface MachineSnapshots {
 
     /** Called last. Does not throw. */
     default void end() {}
+
+    /** Completes when the machine cannot write to the data directory any more. Thread-safe. */
+    default CompletableFuture<?> filesReleased() {
+        return CompletableFuture.completedFuture(true);
+    }
 }

@@ -128,6 +128,8 @@ public final class VersionCall {
         answers.forEach((id, answer) -> {
             if (!answer.problem.isEmpty()) {
                 text.add(Ids.nameOf(id) + " " + answer.problem);
+            } else if (needed.hasCheckpointsUnlike(answer.version)) {
+                text.add(Ids.nameOf(id) + " has its state machine on the heap");
             } else if (!answer.version.covers(needed)) {
                 text.add(Ids.nameOf(id) + " has " + answer.version);
             }

@@ -57,6 +57,12 @@ public final class VersionFloor implements NewcomerCheck {
     /** Refuses the start of a version below the directory's floor. */
     public static void requireAtStart(Settings<?, ?, ?> settings, DataDirectory directory) throws StartException {
         Version floor = directory.member().floor();
+        if (floor.hasCheckpointsUnlike(settings.version())) {
+            throw new StartException(
+                    StartException.Kind.CONTRADICTION,
+                    "state machine: it is on the heap, but " + directory.path() + " belongs to a cluster that requires "
+                            + floor + ". Start the application with its state on disk");
+        }
         if (!settings.version().covers(floor)) {
             throw new StartException(
                     StartException.Kind.CONTRADICTION,

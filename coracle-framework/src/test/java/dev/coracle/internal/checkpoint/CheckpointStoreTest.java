@@ -143,6 +143,16 @@ class CheckpointStoreTest extends SnapshotStoreContract {
     }
 
     @Test
+    void aCheckpointWithoutRoomIsRefusedAtItsList() throws Exception {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        new SnapshotHead(MemberTable.EMPTY, Sessions.none(), null, true).write(out);
+        new FileList(List.of(new FileList.File("huge", 1L << 60, 0))).write(out);
+        assertThatThrownBy(() -> receive(5, out.toByteArray(), 9))
+                .hasMessageContaining("the checkpoint needs " + (1L << 60) + " bytes");
+        assertThat(root.resolve("checkpoints")).isEmptyDirectory();
+    }
+
+    @Test
     void aCheckpointOutlivesItsPurgeWhileItIsSent() throws Exception {
         byte[] old = stream("a", "first", "b", "second");
         receive(5, old, 9);

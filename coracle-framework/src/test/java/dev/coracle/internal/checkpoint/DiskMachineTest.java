@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.Cluster;
 import dev.coracle.Codec;
+import dev.coracle.Inspector;
 import dev.coracle.Internals;
 import dev.coracle.Journal;
 import dev.coracle.Raft;
@@ -35,6 +36,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
@@ -249,13 +251,17 @@ class DiskMachineTest {
     @Test
     void rotInAFileThatTheMachineUsesStopsTheSenderForGood() throws Exception {
         var raft = startWithTwoSegments(new FileJournal());
+        assertThat(Inspector.findCheckpointDamage(root.resolve("a/snap"))).isEmpty();
         rot(checkpointFile("segments/0"));
+        assertThat(Inspector.findCheckpointDamage(root.resolve("a/snap"))).isPresent();
 
         assertThatThrownBy(() -> raft.backup(OutputStream.nullOutputStream()))
                 .hasMessageContaining("segments/0 does not match its checksum");
 
         assertThat(raft.stopped().join().text()).contains("segments/0 does not match its checksum");
-        assertRefused("segments/0 is missing");
+        assertRefused("segments/0 was found damaged");
+        assertThat(Inspector.findCheckpointDamage(root.resolve("a/snap")).orElseThrow())
+                .contains("segments/0");
     }
 
     @Test
@@ -279,6 +285,62 @@ class DiskMachineTest {
         var unused = raft.snapshot();
 
         assertThat(raft.stopped().join().text()).contains("segments/0 was modified", "neverChanges");
+    }
+
+    @Test
+    void aWrongNeverChangesLeavesASoundCheckpointIfTheMachineCopies() throws Exception {
+        startWithTwoSegments(new FileJournal()).close();
+        var raft = start("a", new FileJournal() {
+            @Override
+            public boolean neverChanges(String file) {
+                return true;
+            }
+        });
+        Files.writeString(root.resolve("a/state/count"), "modified");
+        raft.propose("three").join();
+
+        var unused = raft.snapshot();
+
+        assertThat(raft.stopped().join().text()).contains("count was modified");
+        assertThat(lines(start("a", new FileJournal()))).containsExactly("one", "two", "three");
+    }
+
+    @Test
+    void aDirectoryOfTheUserIsNotEmptied() throws Exception {
+        Path own = Files.createDirectories(root.resolve("a/state")).resolve("mine");
+        Files.writeString(own, "");
+
+        assertThatThrownBy(() -> start("a", new FileJournal())).hasMessageContaining("Move them elsewhere");
+
+        Files.delete(own);
+        assertThat(start("a", new FileJournal()).propose("one").join()).isOne();
+    }
+
+    @Test
+    void theDirectoryOfAHangingMachineStaysLocked() throws Exception {
+        CompletableFuture<Long> entered = new CompletableFuture<>();
+        CompletableFuture<Long> returns = new CompletableFuture<>();
+        var raft = start("a", new FileJournal() {
+            @Override
+            public Long apply(String line) {
+                entered.complete(0L);
+                return returns.join();
+            }
+        });
+        var unused = raft.propose("one");
+        entered.join();
+        raft.close();
+
+        assertThatThrownBy(() -> start("a", new FileJournal())).hasMessageContaining("is in use");
+
+        returns.complete(1L);
+        Cluster.until("the unlocking", () -> {
+            try {
+                return lines(start("a", new FileJournal())).equals(List.of("one"));
+            } catch (StartException | StorageException e) {
+                return false;
+            }
+        });
     }
 
     @Test
@@ -331,10 +393,11 @@ class DiskMachineTest {
         last.close();
         assertThatThrownBy(() -> start("b", new Journal()))
                 .isInstanceOf(StartException.class)
-                .hasMessageContaining("the cluster requires Coracle level 4 (a DiskStateMachine)");
+                .hasMessageContainingAll("it is on the heap", "requires Coracle level 4 (a DiskStateMachine)");
         assertThat(lines(start("b", new FileJournal()))).containsExactly("one", "two");
         assertThat(newestIsCheckpoint("b")).isTrue();
-        assertThatThrownBy(() -> start("c", new Journal())).hasMessageContaining("a DiskStateMachine");
+        assertThatThrownBy(() -> start("c", new Journal())).hasMessageContaining("has its state machine on the heap");
+        assertThat(Files.readString(root.resolve("b/cluster"))).containsPattern("format.*3");
     }
 
     /** A member without checkpoints stores a received stream whole, and then stops. */
