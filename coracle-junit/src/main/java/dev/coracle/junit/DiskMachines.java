@@ -6,15 +6,15 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** Opens machines on disk as a member does, for one step of a {@link SnapshotCheck}. Closing it closes them and removes their files. */
-@SuppressWarnings("try") // A machine's close may throw anything.
 final class DiskMachines implements AutoCloseable {
     private final TemporaryDirectory files = new TemporaryDirectory();
-    private final List<DiskStateMachine<?, ?>> open = new ArrayList<>();
+    private final Set<DiskStateMachine<?, ?>> open = Collections.newSetFromMap(new IdentityHashMap<>());
 
     /** Opens a machine on an empty directory, unless it is on the heap. */
     void open(StateMachine<?, ?> machine) throws Exception {
@@ -32,7 +32,7 @@ final class DiskMachines implements AutoCloseable {
 
     /** Closes an open machine, and opens it on the files of a checkpoint. */
     void install(DiskStateMachine<?, ?> machine, Path checkpoint) throws Exception {
-        open.removeIf(each -> each == machine);
+        open.remove(machine);
         machine.close();
         machine.open(fill(machine, checkpoint));
         open.add(machine);
@@ -56,11 +56,13 @@ final class DiskMachines implements AutoCloseable {
     }
 
     @Override
-    public void close() throws Exception {
+    public void close() {
         try (files) {
             for (DiskStateMachine<?, ?> machine : open) {
                 machine.close();
             }
+        } catch (Exception e) {
+            throw new IllegalStateException("a machine cannot be closed: " + e, e);
         }
     }
 }

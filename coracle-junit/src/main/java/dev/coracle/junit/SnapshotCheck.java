@@ -70,7 +70,7 @@ final class SnapshotCheck<C, R extends @Nullable Object, S extends StateMachine<
         } catch (RuntimeException e) {
             throw e;
         } catch (Exception e) {
-            throw new AssertionError("a machine cannot be opened or closed: " + e, e);
+            throw new AssertionError("a machine cannot be opened: " + e, e);
         }
         counts().forEach(count -> check(count, count, 0, mistakes.incomplete));
         counts().forEach(count -> check(count, all, 0, mistakes.notPinned));
