@@ -75,10 +75,16 @@ final class CheckpointFaults {
                     });
                 });
             case ROTTEN_CHECKPOINT, LOST_CHECKPOINT_FILE -> {
-                if (!disks.damageCheckpoint(host, fault == Fault.LOST_CHECKPOINT_FILE, chance)) {
+                if (!disks.mayRot(host)) {
                     return false;
                 }
-                leaveBehind(chance.nextInt(cluster.hosts()), chance, () -> {});
+                Runnable damage = () -> disks.damageCheckpoint(host, fault == Fault.LOST_CHECKPOINT_FILE, chance);
+                if (host == cluster.leader()) {
+                    leaveBehind((host + 1) % cluster.hosts(), chance, damage);
+                } else {
+                    damage.run();
+                    within(3, chance, () -> cluster.kill(host));
+                }
             }
             case NO_HARD_LINKS -> {
                 cluster.kill(host);
@@ -128,7 +134,7 @@ final class CheckpointFaults {
             return;
         }
         cluster.isolate(host);
-        crowd.ask(leader, 20, chance);
+        crowd.ask(leader, 30, chance);
         Duration half = Duration.ofNanos(Nemesis.TIMEOUT_NANOS / 2);
         after(half, () -> snapshot(leader));
         after(half.multipliedBy(3), () -> {

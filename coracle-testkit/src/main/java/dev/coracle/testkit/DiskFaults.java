@@ -1,8 +1,10 @@
 package dev.coracle.testkit;
 
 import dev.coracle.Raft;
+import dev.coracle.node.Disk;
 import dev.coracle.sim.SimDisk;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -91,26 +93,20 @@ final class DiskFaults {
         return true;
     }
 
-    /** Flips a bit of one of the files of a member's checkpoint, or removes the file. The member may run on. */
-    boolean damageCheckpoint(int host, boolean removes, SplittableRandom chance) {
+    /** Flips a bit of one of the files of a member's checkpoint, or removes the file. {@link #mayRot} must have allowed it. */
+    void damageCheckpoint(int host, boolean removes, SplittableRandom chance) {
         SimDisk disk = cluster.host(host).disk();
         Path path = DiskMachines.CHECKPOINTS;
-        List<String> directories = disk.durableNames(path);
-        for (List<String> names = directories; !names.isEmpty(); names = disk.durableNames(path)) {
-            path = path.resolve(names.get(chance.nextInt(names.size())));
+        for (List<String> names = disk.durableNames(path); !names.isEmpty(); names = disk.durableNames(path)) {
+            // Later names are preferred: the newest checkpoint, and its tables.
+            path = path.resolve(names.get(Math.max(chance.nextInt(names.size()), chance.nextInt(names.size()))));
         }
         int size = size(disk, path);
-        if (size == 0 || directories.size() != 1 || !mayRot(host)) {
-            return false;
-        }
-        if (removes) {
+        boolean found = size > 0 && cluster.member(host) != null && exists(disk.process(), path);
+        if (found && removes) {
             disk.remove(path);
         }
-        rotted(host, removes || disk.rot(path, chance.nextInt(size), chance.nextInt(8)));
-        if (chance.nextInt(3) == 0) {
-            cluster.kill(host);
-        }
-        return true;
+        rotted(host, found && (removes || disk.rot(path, chance.nextInt(size), chance.nextInt(8))));
     }
 
     /** Cuts a host's power, and flips a bit behind the end of its log. */
@@ -127,7 +123,7 @@ final class DiskFaults {
     }
 
     /** Tells whether a disk may rot, which may cost the member on it all that it has. */
-    private boolean mayRot(int host) {
+    boolean mayRot(int host) {
         Raft<?, ?, ?> raft = cluster.member(host);
         if (raft == null || !operator.maySpareADisk()) {
             return false;
@@ -159,6 +155,14 @@ final class DiskFaults {
         DurableLog log = new DurableLog(disk, SimulatedCluster.LOG, (index, term, previous, hash) -> {});
         log.refresh();
         return log;
+    }
+
+    private static boolean exists(Disk disk, Path path) {
+        try {
+            return disk.exists(path);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private static int size(SimDisk disk, Path path) {
