@@ -29,14 +29,14 @@ final class CheckpointBugs {
                     "a checksum is reused by name",
                     Invariant.SOUND_DISK_ACCEPTED,
                     "PinnedCheckpoint.java",
-                    "if (shared) {",
-                    "if (working.has(file.name(), next.files().get(file.name()))) {"),
+                    "boolean shared = next.tree().has(file.name(), found);",
+                    "boolean shared = file.name().contains(\"/\") && next.files().containsKey(file.name());"),
             bug(
                     "a file that changes is linked into the working directory",
                     Invariant.SOUND_DISK_ACCEPTED,
                     "DiskMachine.java",
-                    "if (!machine.neverChanges(file.name())) {",
-                    "if (file.size() == 0) {"),
+                    "machine::neverChanges",
+                    "name -> true"),
             bug(
                     "a machine is closed while a state is pinned",
                     Invariant.OPEN_BEFORE_USE,
@@ -47,8 +47,8 @@ final class CheckpointBugs {
                     "a checkpoint that was sent is never deleted",
                     Invariant.ONE_CHECKPOINT_KEPT,
                     "CheckpointStore.java",
-                    "closeQuietly(packer);\n            hold.close();",
-                    "if (!whole) { hold.close(); }"));
+                    "releaser.execute(hold::close);",
+                    "if (!whole) { releaser.execute(hold::close); }"));
 
     private CheckpointBugs() {}
 
