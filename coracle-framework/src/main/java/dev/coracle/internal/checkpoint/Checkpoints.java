@@ -155,7 +155,8 @@ public final class Checkpoints implements AutoCloseable {
         } catch (IOException | Checkpoint.DamagedException e) {
             Checkpoint now = newest();
             if (checkpoint != null && now != null && now.tree().equals(checkpoint.tree())) {
-                return Optional.of(e instanceof IOException ? "the checkpoint cannot be read: " + e : e.getMessage());
+                return Optional.of(
+                        (e instanceof IOException ? "the checkpoint cannot be read: " : "") + e.getMessage());
             }
         }
         return Optional.empty();

@@ -47,6 +47,8 @@ public record Stores(
     private static final long MAX_BYTES = 1L << 50;
 
     /**
+     * Opens the snapshots, and prepares the log.
+     *
      * @param machine takes and restores snapshots, unless the machine of the settings is on disk
      * @param stop stops the member
      * @param worker may wait for the disk

@@ -43,13 +43,13 @@ public interface MachineSnapshots {
     /** Called first, unless a snapshot is restored first. */
     default void beginEmpty() throws StorageException {}
 
-    /** @param required the version that the cluster requires at that index */
+    /** Pins the state at an index, in a format that the version which the cluster requires there can read. */
     StateMachine.PinnedState pin(long index, Version required);
 
     /** Pins what a verification compares; empty if the machine offers nothing. */
     Optional<StateMachine.PinnedState> pinDigest(Version required);
 
-    /** @param checkpoint whether {@link PinnedFiles} wrote the data */
+    /** Replaces the state. {@code checkpoint} tells whether {@link PinnedFiles} wrote the data. */
     void restore(long index, boolean checkpoint, InputStream data) throws IOException;
 
     /** The size of the last checkpoint. Thread-safe. */
