@@ -38,7 +38,7 @@ import picocli.CommandLine.Spec;
                     + " given in those as well, which lets machines be compared.",
         },
         mixinStandardHelpOptions = true,
-        subcommands = {CoreBenchCommand.class, WalBenchCommand.class})
+        subcommands = {CoreBenchCommand.class, WalBenchCommand.class, DiskBenchCommand.class})
 public final class BenchCommand implements Callable<Integer> {
     private static final String PREFIX = "coracle-bench-";
 
