@@ -43,6 +43,7 @@ final class Backups implements AutoCloseable {
     private final Path file;
     private final Path directory;
     private final MemstoreProcess restored;
+    private final List<String> restoredOptions;
     private final Web web = new Web(Web.PATIENT);
     private final Thread thread = new Thread(this::run, "torture-backups");
     private final CountDownLatch finishing = new CountDownLatch(1);
@@ -60,6 +61,7 @@ final class Backups implements AutoCloseable {
         random = new SplittableRandom(options.seed());
         file = options.folder().resolve("last.backup");
         directory = options.folder().resolve("restored");
+        restoredOptions = List.of("--segment-bytes", "262144", "--on-disk=" + options.isOnDisk());
         restored = new MemstoreProcess(
                 0,
                 directory,
@@ -151,7 +153,7 @@ final class Backups implements AutoCloseable {
             do {
                 Files.deleteIfExists(restored.log());
                 restored.pickPorts();
-                restored.start(List.of("--segment-bytes", "262144"));
+                restored.start(restoredOptions);
                 Waiting.until(
                         START_TIMEOUT,
                         () -> !restored.isAlive()

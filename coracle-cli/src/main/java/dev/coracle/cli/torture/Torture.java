@@ -39,8 +39,8 @@ final class Torture implements Run {
     /** Small files and few entries to catch up, so that all code is reached. */
     private static final List<String> OPTIONS =
             List.of("--segment-bytes", "262144", "--snapshot-entries", "1000", "--catch-up-entries", "100");
-    /** Still fewer, so that members fall behind within seconds. */
-    private static final List<String> UPGRADE_OPTIONS = List.of(
+    /** Still fewer, so that members fall behind within seconds and faults meet checkpoints. */
+    private static final List<String> FREQUENT_OPTIONS = List.of(
             "--segment-bytes",
             "262144",
             "--snapshot-entries",
@@ -63,6 +63,7 @@ final class Torture implements Run {
      * @param nodes how many there are, 3 to 5
      * @param faults what may be done to them; empty for all that there can be
      * @param isLying whether syncs are lies
+     * @param isOnDisk whether the states are in RocksDB
      * @param older the jar of an older version, with which all begin and from which they are upgraded; null for none
      * @param withOlderMembers whether members of this version are told of those that are older, until there is none
      * @param folder where everything goes
@@ -75,6 +76,7 @@ final class Torture implements Run {
             long seed,
             Set<Fault> faults,
             boolean isLying,
+            boolean isOnDisk,
             @Nullable Path older,
             boolean withOlderMembers,
             Path folder,
@@ -189,9 +191,12 @@ final class Torture implements Run {
     }
 
     private List<String> memberOptions(boolean withOlderMembers, String... origin) {
-        List<String> all = new ArrayList<>(options.older == null ? OPTIONS : UPGRADE_OPTIONS);
+        List<String> all = new ArrayList<>(options.older == null && !options.isOnDisk ? OPTIONS : FREQUENT_OPTIONS);
         if (withOlderMembers) {
             all.add("--older-members");
+        }
+        if (options.isOnDisk) {
+            all.add("--on-disk");
         }
         all.addAll(List.of(origin));
         return all;

@@ -111,6 +111,9 @@ public final class TortureCommand implements Callable<Integer> {
                             + " told so until all are upgraded.")
     private boolean withOlderMembers;
 
+    @Option(names = "--on-disk", description = "The memstores keep their entries in RocksDB.")
+    private boolean isOnDisk;
+
     @Option(
             names = "--store",
             description =
@@ -164,6 +167,9 @@ public final class TortureCommand implements Callable<Integer> {
         require(
                 !isOfStore || (faults == null && !isLying && older == null),
                 "--store: cannot be given with --faults, --lying-disk or --upgrade-from");
+        require(
+                !isOnDisk || (!isOfStore && older == null),
+                "--on-disk: cannot be given with --store or --upgrade-from");
         if (seed == null) {
             seed = ThreadLocalRandom.current().nextLong(1_000_000);
         }
@@ -237,6 +243,9 @@ public final class TortureCommand implements Callable<Integer> {
         if (isLying) {
             command.add("--lying-disk");
         }
+        if (isOnDisk) {
+            command.add("--on-disk");
+        }
         if (older != null) {
             command.addAll(List.of("--upgrade-from", older.toString()));
         }
@@ -269,6 +278,7 @@ public final class TortureCommand implements Callable<Integer> {
                 chosen,
                 faults(),
                 isLying,
+                isOnDisk,
                 older == null ? null : older.toRealPath(),
                 withOlderMembers,
                 where,
@@ -345,6 +355,7 @@ public final class TortureCommand implements Callable<Integer> {
                                 + String.join(
                                         ",", faults.stream().map(Fault::name).toList()))
                 + (isOfStore ? " --store" : "")
+                + (isOnDisk ? " --on-disk" : "")
                 + (isLying ? " --lying-disk" : "")
                 + (older == null ? "" : " --upgrade-from " + older)
                 + (withOlderMembers ? " --older-members" : "");
