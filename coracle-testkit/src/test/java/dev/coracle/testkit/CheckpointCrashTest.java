@@ -40,7 +40,9 @@ class CheckpointCrashTest {
         /** None of them does. */
         POWER_CUT_LOSING_ALL,
         /** The next process sees them, and the power is cut when it has started. */
-        KILL_THEN_POWER_CUT
+        KILL_THEN_POWER_CUT,
+        /** Only that operation fails. The member takes another checkpoint if it still runs, and then the power is cut. */
+        ERROR_THEN_POWER_CUT
     }
 
     @ParameterizedTest
@@ -114,9 +116,12 @@ class CheckpointCrashTest {
 
             int[] left = {operation};
             disk.setFault((kind, path) -> {
-                if (--left[0] <= 0) {
-                    reached = true;
+                reached = --left[0] <= 0;
+                if (reached && end != End.ERROR_THEN_POWER_CUT) {
                     throw new SimDisk.PowerOffException();
+                }
+                if (left[0] == 0) {
+                    throw new IOException("Input/output error");
                 }
             });
             switch (act) {
@@ -129,6 +134,11 @@ class CheckpointCrashTest {
                 return false;
             }
 
+            if (end == End.ERROR_THEN_POWER_CUT) {
+                cluster.run(Duration.ofMillis(100));
+                cluster.onMember(victim, "Raft.snapshot/0", Raft::snapshot);
+                cluster.run(Duration.ofMillis(100));
+            }
             cluster.kill(victim);
             disk.clearFault();
             if (end == End.KILL_THEN_POWER_CUT) {

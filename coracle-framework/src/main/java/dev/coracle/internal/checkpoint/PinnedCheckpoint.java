@@ -10,9 +10,11 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -35,8 +37,8 @@ final class PinnedCheckpoint implements MachineSnapshots.PinnedFiles {
     private @Nullable IOException failure;
     private long copiedBytes;
 
-    /** @param files as they were before the next command was applied */
-    private record Taken(FileTree tree, SortedMap<String, Disk.Attributes> files) {}
+    /** The files as they were before the next command was applied, and which of them the machine does not share. */
+    private record Taken(FileTree tree, SortedMap<String, Disk.Attributes> files, Set<String> copies) {}
 
     /** @param onPublished gets the size of all files */
     PinnedCheckpoint(
@@ -61,15 +63,17 @@ final class PinnedCheckpoint implements MachineSnapshots.PinnedFiles {
                 throw new IOException("checkpoint(target) must create the directory " + tree.root());
             }
             SortedMap<String, Disk.Attributes> files = tree.files();
+            Set<String> copies = new HashSet<>();
             for (Map.Entry<String, Disk.Attributes> file : files.entrySet()) {
                 if (!working.shares(file.getKey(), file.getValue())) {
+                    copies.add(file.getKey());
                     copiedBytes += file.getValue().size();
                     if (machine.neverChanges(file.getKey())) {
                         working.onUnshared(file.getKey());
                     }
                 }
             }
-            taken = new Taken(tree, files);
+            taken = new Taken(tree, files, copies);
         } catch (Exception e) {
             failure = new IOException(
                     "the state machine's checkpoint failed: " + ApplicationCode.describe(e)
@@ -126,7 +130,18 @@ final class PinnedCheckpoint implements MachineSnapshots.PinnedFiles {
 
     private FileList.File seal(Taken next, String name) throws IOException {
         FileList.File file = next.tree().read(name, (piece, position) -> checkpoints.requireOpen());
-        next.tree().sync(name);
+        try {
+            next.tree().sync(name);
+        } catch (IOException e) {
+            // The system may have dropped the pages, and the next checkpoint's sync of this file would succeed without
+            // them.
+            throw next.copies().contains(name)
+                    ? e
+                    : stopNow(new StorageException(
+                            "cannot sync " + next.tree().path(name) + ": " + e.getMessage()
+                                    + ". Nothing is lost: see what the system says about the disk, then start again",
+                            e));
+        }
         if (!Objects.equals(next.tree().find(name), next.files().get(name))) {
             throw stopNow(modified(next.tree(), name));
         }
@@ -141,6 +156,7 @@ final class PinnedCheckpoint implements MachineSnapshots.PinnedFiles {
     }
 
     private IOException stopNow(StorageException reason) {
+        checkpoints.close();
         stop.accept(reason);
         return new IOException(reason.getMessage(), reason);
     }
