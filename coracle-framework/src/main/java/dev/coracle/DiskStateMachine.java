@@ -17,6 +17,9 @@ import org.jspecify.annotations.Nullable;
  * receives a snapshot closes the machine and opens it again, so a query's result must not refer to the engine, as an iterator
  * does. The member needs a data directory and the native dialect.
  *
+ * <p>If the disk fails in {@code apply}, throw an {@link java.io.UncheckedIOException}. The member stops, and does not blame the
+ * command.
+ *
  * <p>To move an application from the heap by a rolling upgrade, keep its {@link #snapshot} and {@link #restore}. They are used
  * until all members have a machine of this kind.
  *

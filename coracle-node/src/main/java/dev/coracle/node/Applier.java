@@ -100,7 +100,7 @@ final class Applier extends ApplicationAgent {
         if (!begun) {
             begun = true;
             if (!(next instanceof ApplyWork.Restore)) {
-                begin(ApplierActivity.Step.RESTORE, 0);
+                begin(ApplierActivity.Step.BEGIN, 0);
                 stateMachine.beginEmpty();
             }
         }

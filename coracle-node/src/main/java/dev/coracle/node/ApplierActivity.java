@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 final class ApplierActivity {
     /** The calls of application code. */
     enum Step {
+        BEGIN("opening the empty state at entry "),
         APPLY("applying entry "),
         READ("running a query at entry "),
         PIN("pinning a snapshot at entry "),

@@ -337,11 +337,7 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
 
     private RuntimeException failed(RocksDBException e) {
         String text = explain(opened().directory, e);
-        return isMisuse(e)
-                ? new IllegalArgumentException(text, e)
-                : new UncheckedIOException(
-                        "this member's disk is at fault, not the command, so the entry must not be skipped: " + text,
-                        new IOException(e));
+        return isMisuse(e) ? new IllegalArgumentException(text, e) : new UncheckedIOException(text, new IOException(e));
     }
 
     private static String explain(Path directory, RocksDBException e) {

@@ -126,7 +126,7 @@ class RocksDbStateMachineTest {
         assertThatThrownBy(() -> words.checkpoint(root.resolve("checkpoint"))).hasMessageContaining("Check the disk");
         assertThatThrownBy(() -> words.apply("b"))
                 .isInstanceOf(UncheckedIOException.class)
-                .hasMessageContaining("must not be skipped");
+                .hasMessageContaining("Check the disk");
     }
 
     @Test

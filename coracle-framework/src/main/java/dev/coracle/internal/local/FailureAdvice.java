@@ -41,6 +41,13 @@ public final class FailureAdvice {
                 + " because it will read the same log. " + GUIDE;
     }
 
+    /** The advice for a command at which a machine on disk could not use its files. */
+    public static String ofDisk(CommandTracker.Failed command) {
+        return "the state machine could not use its files at entry " + command.index() + ": "
+                + ApplicationCode.describe(command.thrown())
+                + ". A restart applies this entry again. It must not be skipped, since other members may have applied it";
+    }
+
     /** The advice for a command that threw; {@code skipSetting} is the operator's name for {@code skipEntry}. */
     public static String of(CommandTracker.Failed command, long clusterId, String skipSetting) {
         Class<?> type = command.type();

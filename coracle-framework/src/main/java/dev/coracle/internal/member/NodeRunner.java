@@ -22,6 +22,7 @@ import dev.coracle.node.RaftNode;
 import dev.coracle.node.RestoreException;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.RaftObserver;
+import java.io.UncheckedIOException;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
@@ -114,7 +115,9 @@ final class NodeRunner {
             lifecycle.fail(cause);
             return;
         }
-        String advice = FailureAdvice.of(command, directory.member().clusterId(), settings.name("skipEntry"));
+        String advice = settings.isOnDisk() && cause instanceof UncheckedIOException
+                ? FailureAdvice.ofDisk(command)
+                : FailureAdvice.of(command, directory.member().clusterId(), settings.name("skipEntry"));
         lifecycle.stop(new StopReason(StopReason.Kind.FAILED, advice, cause));
     }
 

@@ -306,6 +306,20 @@ class DiskMachineTest {
     }
 
     @Test
+    void aFailingDiskIsNoReasonToSkipACommand() throws Exception {
+        var raft = start("a", new FileJournal() {
+            @Override
+            public Long apply(String line) {
+                throw new UncheckedIOException(new IOException("Input/output error"));
+            }
+        });
+
+        var unused = raft.propose("one");
+
+        assertThat(raft.stopped().join().text()).contains("must not be skipped").doesNotContain("skipEntry");
+    }
+
+    @Test
     void aDirectoryOfTheUserIsNotEmptied() throws Exception {
         Path own = Files.createDirectories(root.resolve("a/state")).resolve("mine");
         Files.writeString(own, "");
