@@ -12,7 +12,7 @@ final class CheckpointBugs {
                     Invariant.SOUND_DISK_ACCEPTED,
                     "PinnedCheckpoint.java",
                     "next.tree().sync(name);",
-                    ""),
+                    "next.tree().find(name);"),
             bug(
                     "a received file is not synced",
                     Invariant.SOUND_DISK_ACCEPTED,
