@@ -15,6 +15,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -157,6 +158,8 @@ final class Inspections<C, R extends @Nullable Object> {
         long applied = node == null ? 0 : node.view().applied();
         Clock clock = cluster.host(host).clock();
         long leaderlessNanos = clock.nanoTime() + WITHOUT_LEADER_NANOS;
+        // A member that restarts during a client's call may have forgotten the last commits.
+        LongSupplier known = () -> process.hasEnded() ? 0 : applied;
         int way = random.nextInt(4);
         CompletableFuture<Long> covered = switch (way) {
             case 0 -> calls.make(process, "Raft.snapshot/0", REQUEST, raft::snapshot);
@@ -176,7 +179,8 @@ final class Inspections<C, R extends @Nullable Object> {
                 covered,
                 index -> require(
                         Invariant.BACKUP_COMPLETE,
-                        index >= acknowledged || (way < 2 && index >= applied && clock.nanoTime() >= leaderlessNanos),
+                        index >= acknowledged
+                                || (way < 2 && index >= known.getAsLong() && clock.nanoTime() >= leaderlessNanos),
                         (way < 2 ? "a snapshot" : "a backup") + " ends at index " + index + ", and " + acknowledged
                                 + " was acknowledged before the call"));
     }
