@@ -38,6 +38,14 @@ final class CommittedEntries {
         return next == null || lastChange(next) > writes.durableCommit() ? null : waiting.removeFirst();
     }
 
+    /**
+     * Tells whether a message is a snapshot that must be dropped; the leader sends it again. The core takes over a snapshot's
+     * configuration at once, and would apply the older change that waits here on top of that.
+     */
+    boolean wouldBeOvertakenBy(Message message) {
+        return message instanceof Message.InstallSnapshot && !waiting.isEmpty();
+    }
+
     /** Checks that nothing is left of what a leader's snapshot replaces. */
     void requireNone() {
         Check.that(waiting.isEmpty(), "a snapshot overtakes committed entries");

@@ -482,6 +482,7 @@ final class Loop extends NodeAgent {
             // Dropping an append is safe, and keeps the heartbeats behind it from waiting for the disk.
             boolean lost = message instanceof Message.Append && !writes.hasRoomForEntries();
             if (!lost
+                    && !committed.wouldBeOvertakenBy(message)
                     && !proposesWhatSomeIgnore(message)
                     && !isAnsweredFromLease(message)
                     && !candidacy.declines(message)

@@ -133,6 +133,12 @@ class SimulationTest {
         assertThat(ALL.run(9_017_597).operations()).isPositive();
     }
 
+    /** In this seed, a snapshot arrives while a committed change of the members waits for a hanging disk. */
+    @Test
+    void anOlderChangeIsNotAppliedOnTopOfASnapshotsConfiguration() {
+        assertThat(ALL.run(9_106_776).operations()).isPositive();
+    }
+
     /** A machine that counts what its process has applied, which a restart forgets. */
     @Test
     void aSeedThatFailsIsMadeSmaller() {
