@@ -1,5 +1,6 @@
 package dev.coracle.node;
 
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,6 +29,7 @@ final class Health {
     private final OutstandingWrites writes;
     private final ApplierQueue applier;
     private final ApplierActivity activity;
+    private final Supplier<@Nullable String> snapshotFault;
 
     private long seenSteps;
 
@@ -42,13 +44,15 @@ final class Health {
             LogStore store,
             OutstandingWrites writes,
             ApplierQueue applier,
-            ApplierActivity activity) {
+            ApplierActivity activity,
+            Supplier<@Nullable String> snapshotFault) {
         this.id = Long.toUnsignedString(config.id);
         this.electionTicks = config.electionTicks;
         this.store = store;
         this.writes = writes;
         this.applier = applier;
         this.activity = activity;
+        this.snapshotFault = snapshotFault;
     }
 
     void tick() {
@@ -77,7 +81,7 @@ final class Health {
 
     /** Tells whether the node leaves leadership to others. */
     boolean declinesLeadership() {
-        return recoveryTicksLeft > 0 || writes.diskHangs() || !store.hasSpace();
+        return recoveryTicksLeft > 0 || writes.diskHangs() || !store.hasSpace() || snapshotFault.get() != null;
     }
 
     /** What hangs, or null if nothing does. */
@@ -93,6 +97,9 @@ final class Health {
     @Nullable
     String fault() {
         String hanging = whatHangs();
-        return hanging == null && fullTicks > electionTicks ? DISK_FULL : hanging;
+        if (hanging != null) {
+            return hanging;
+        }
+        return fullTicks > electionTicks ? DISK_FULL : snapshotFault.get();
     }
 }

@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jctools.queues.atomic.SpscAtomicArrayQueue;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -126,6 +127,7 @@ final class Loop extends NodeAgent {
             ApplierActivity activity,
             BooleanSupplier reserveSnapshot,
             LongSupplier snapshotFileBytes,
+            Supplier<@Nullable String> snapshotFault,
             Lifecycle lifecycle) {
         super("loop", lifecycle);
         HardState hardState = log.recoveredState();
@@ -166,7 +168,7 @@ final class Loop extends NodeAgent {
         this.awaitedIndexes = new AwaitedIndexes(applier);
         this.handover = new Handover(config, raw, standing, ticks, writes, open);
 
-        this.health = new Health(config, store, writes, applier, activity);
+        this.health = new Health(config, store, writes, applier, activity, snapshotFault);
         this.commitWatch = new CommitWatch(config, raw, standing, log);
         this.candidacy = new Candidacy(config, raw, log, health);
         this.failover = new Failover(config, raw, standing, promise, health);

@@ -127,6 +127,7 @@ public final class RaftNode implements AutoCloseable {
                 applier.activity(),
                 stateMachine::reserveSnapshot,
                 stateMachine::snapshotFileBytes,
+                stateMachine::snapshotFault,
                 lifecycle);
         inbox.onWork(loop::wake, loop::help);
         housekeeping = new Housekeeping(log.housekeeping(), lifecycle);

@@ -74,6 +74,14 @@ public interface StateMachine {
         return 0;
     }
 
+    /**
+     * Why not even a new snapshot could be sent, or null. Meanwhile the node warns with this text, and leaves leadership to
+     * others if it can. Asked by the loop's thread, so it must be thread-safe and must not block.
+     */
+    default @Nullable String snapshotFault() {
+        return null;
+    }
+
     /** Replaces the state by a snapshot's. An exception whose cause is a {@link StorageException} is reported as that. */
     void restore(SnapshotMetadata metadata, InputStream data) throws IOException;
 
