@@ -36,16 +36,18 @@ public interface DiskStateMachine<C, R extends @Nullable Object> extends StateMa
     /**
      * Creates the directory {@code target} with files from which {@link #open} gets all that was applied. Files that never
      * change should be hard links; others must be copies. No command is applied meanwhile. The member syncs the files.
-     * Names must be printable ASCII without colons and backslashes, and empty directories are not kept.
+     * Names must be printable ASCII without colons and backslashes, and not {@code .coracle-copies}. Empty directories are
+     * not kept.
      *
      * <p>An exception fails only this snapshot.
      */
     void checkpoint(Path target) throws Exception;
 
     /**
-     * Tells whether the engine never writes to a file again once it is in a checkpoint; it may delete it. Such files are linked
-     * into the working directory, and all others are copied. A wrong {@code true} destroys the checkpoint, and the member
-     * stops when it notices that.
+     * Tells whether the engine never writes to a file again once it is in a checkpoint; it may delete it. A file for which this
+     * holds, and which {@link #checkpoint} has linked, is shared by the checkpoint and the working directory. All others are
+     * copied. A write to a shared file destroys the checkpoint, and the member stops when it notices that. A start does not
+     * read shared files, so the engine must verify what it reads from them.
      *
      * @param file the path below the checkpoint's directory, with {@code /} as the separator
      */

@@ -11,7 +11,7 @@ import java.util.function.BooleanSupplier;
 
 /** What a {@link Nemesis} does to {@link DiskMachines} alone. Each fault comes with a checkpoint or a transfer that meets it. */
 final class CheckpointFaults {
-    static final Set<Fault> ALL = EnumSet.range(Fault.FAILED_CHECKPOINT, Fault.BACK_TO_HEAP);
+    static final Set<Fault> ALL = EnumSet.range(Fault.FAILED_CHECKPOINT, Fault.UNREADABLE_CHECKPOINT);
 
     /** About as many operations on its disk as a member needs to take or to receive a checkpoint. */
     private static final int OPERATIONS = 50;
@@ -85,6 +85,13 @@ final class CheckpointFaults {
                     damage.run();
                     within(3, chance, () -> cluster.kill(host));
                 }
+            }
+            case UNREADABLE_CHECKPOINT -> {
+                int leader = cluster.leader();
+                leaveBehind((leader + 1) % cluster.hosts(), chance, () -> {
+                    disks.failCheckpointReads(leader, chance);
+                    within(15, chance, cluster.host(leader).disk()::clearFault);
+                });
             }
             case NO_HARD_LINKS -> {
                 cluster.kill(host);

@@ -96,17 +96,36 @@ final class DiskFaults {
     /** Flips a bit of one of the files of a member's checkpoint, or removes the file. {@link #mayRot} must have allowed it. */
     void damageCheckpoint(int host, boolean removes, SplittableRandom chance) {
         SimDisk disk = cluster.host(host).disk();
-        Path path = DiskMachines.CHECKPOINTS;
-        for (List<String> names = disk.durableNames(path); !names.isEmpty(); names = disk.durableNames(path)) {
-            // Later names are preferred: the newest checkpoint, and its tables.
-            path = path.resolve(names.get(Math.max(chance.nextInt(names.size()), chance.nextInt(names.size()))));
-        }
+        Path path = anyCheckpointFile(disk, chance);
         int size = size(disk, path);
         boolean found = size > 0 && cluster.member(host) != null && exists(disk.process(), path);
         if (found && removes) {
             disk.remove(path);
         }
         rotted(host, found && (removes || disk.rot(path, chance.nextInt(size), chance.nextInt(8))));
+    }
+
+    /** Lets all reads of one file of a checkpoint fail. A table is the same file in later checkpoints. */
+    void failCheckpointReads(int host, SplittableRandom chance) {
+        SimDisk disk = cluster.host(host).disk();
+        Path file = anyCheckpointFile(disk, chance);
+        disk.setFault((operation, path) -> {
+            boolean same = path.equals(file)
+                    || (path.startsWith(DiskMachines.CHECKPOINTS)
+                            && path.endsWith(Tables.TABLES + "/" + file.getFileName()));
+            if (same && operation == SimDisk.Operation.READ) {
+                throw new IOException("Input/output error");
+            }
+        });
+    }
+
+    private static Path anyCheckpointFile(SimDisk disk, SplittableRandom chance) {
+        Path path = DiskMachines.CHECKPOINTS;
+        for (List<String> names = disk.durableNames(path); !names.isEmpty(); names = disk.durableNames(path)) {
+            // Later names are preferred: the newest checkpoint, and its tables.
+            path = path.resolve(names.get(Math.max(chance.nextInt(names.size()), chance.nextInt(names.size()))));
+        }
+        return path;
     }
 
     /** Cuts a host's power, and flips a bit behind the end of its log. */

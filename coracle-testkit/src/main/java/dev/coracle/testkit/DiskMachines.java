@@ -25,11 +25,13 @@ final class DiskMachines {
     private final SplittableRandom random;
     private final boolean comesFromHeap;
     private final boolean hasDigests;
+    private final TableMachine.Mistake mistake;
 
     /** The machine of each host's last run, unless that was on the heap. */
     private final Map<Host, TableMachine<?, ?>> machines = new HashMap<>();
 
     private boolean startsOnHeap;
+    private boolean compacts = true;
     private long taken;
     private long sent;
     private long installed;
@@ -40,6 +42,7 @@ final class DiskMachines {
         this.random = random;
         this.comesFromHeap = random.nextInt(4) == 0;
         this.hasDigests = random.nextInt(4) > 0;
+        this.mistake = TableMachine.Mistake.values()[random.nextInt(TableMachine.Mistake.values().length)];
         this.startsOnHeap = comesFromHeap;
     }
 
@@ -50,6 +53,19 @@ final class DiskMachines {
 
     boolean hasDigests() {
         return hasDigests;
+    }
+
+    TableMachine.Mistake mistake() {
+        return mistake;
+    }
+
+    boolean compacts() {
+        return compacts;
+    }
+
+    /** Keeps all tables from now on, so that a damaged one stays in use. */
+    void stopCompactions() {
+        compacts = false;
     }
 
     /** Sets where the members that start from now on keep their state. */

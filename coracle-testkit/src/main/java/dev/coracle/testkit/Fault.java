@@ -141,5 +141,7 @@ public enum Fault {
     /** A member starts on a file system that has no hard links for a while. */
     NO_HARD_LINKS,
     /** In a cluster that moves from the heap to the disk, a member is rolled back for a while. */
-    BACK_TO_HEAP
+    BACK_TO_HEAP,
+    /** Reading one file of the leader's checkpoint fails for a while. */
+    UNREADABLE_CHECKPOINT
 }

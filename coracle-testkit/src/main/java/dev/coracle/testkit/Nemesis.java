@@ -487,7 +487,8 @@ final class Nemesis {
                     ROTTEN_CHECKPOINT,
                     LOST_CHECKPOINT_FILE,
                     NO_HARD_LINKS,
-                    BACK_TO_HEAP -> checkpoints != null && checkpoints.strike(fault, host, chance);
+                    BACK_TO_HEAP,
+                    UNREADABLE_CHECKPOINT -> checkpoints != null && checkpoints.strike(fault, host, chance);
         };
     }
 

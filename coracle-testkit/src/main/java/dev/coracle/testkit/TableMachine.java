@@ -17,6 +17,13 @@ import org.jspecify.annotations.Nullable;
  * Invariant#OPEN_BEFORE_USE}.
  */
 final class TableMachine<C, R extends @Nullable Object> implements DiskStateMachine<C, R> {
+    /** What all machines of a cluster do wrong. Each mistake alone must be harmless. */
+    enum Mistake {
+        NONE,
+        LINKS_MANIFEST,
+        CLAIMS_MANIFEST_NEVER_CHANGES
+    }
+
     private static final int COMMANDS_A_FLUSH = 20;
 
     private final Agreement<C, R>.Watched machine;
@@ -61,7 +68,7 @@ final class TableMachine<C, R extends @Nullable Object> implements DiskStateMach
         R result = machine.apply(command, entry);
         if (random.nextInt(COMMANDS_A_FLUSH) == 0) {
             try {
-                open.flush(machine.save());
+                open.flush(machine.save(), all.compacts());
             } catch (IOException e) {
                 // The state is still in memory, and the next flush writes it.
             }
@@ -77,18 +84,22 @@ final class TableMachine<C, R extends @Nullable Object> implements DiskStateMach
         if (fails && random.nextBoolean()) {
             throw new Application.BugException();
         }
-        open.flush(machine.save());
+        open.flush(machine.save(), all.compacts());
         open.linkInto(target);
         if (fails) {
             throw new IOException("a simulated failure in the middle of a checkpoint");
         }
-        open.copyManifestInto(target);
+        if (all.mistake() == Mistake.LINKS_MANIFEST) {
+            open.linkManifestInto(target);
+        } else {
+            open.copyManifestInto(target);
+        }
         all.onTaken();
     }
 
     @Override
     public boolean neverChanges(String file) {
-        return Tables.isTable(file);
+        return Tables.isTable(file) || all.mistake() == Mistake.CLAIMS_MANIFEST_NEVER_CHANGES;
     }
 
     @Override

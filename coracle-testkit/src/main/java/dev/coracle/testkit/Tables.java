@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Tables {
     static final String MANIFEST = "MANIFEST";
+    static final String TABLES = "tables";
 
-    private static final String TABLES = "tables";
     private static final int BLOCK_BYTES = 512;
 
     /** A file is not as the engine wrote it. */
@@ -72,7 +72,7 @@ final class Tables {
     }
 
     /** Adds a table, and now and then compacts. It gets the lowest free name, and often the size that this name had before. */
-    void flush(byte[] state) throws IOException {
+    void flush(byte[] state, boolean mayCompact) throws IOException {
         int number = 1;
         while (live.containsKey(number)) {
             number++;
@@ -85,7 +85,7 @@ final class Tables {
             disk.delete(table(directory, number));
         }
         write(table(directory, number), bytes);
-        if (live.size() > random.nextInt(12)) {
+        if (mayCompact && live.size() > random.nextInt(12)) {
             Integer[] compacted = live.keySet().toArray(Integer[]::new);
             for (int old : compacted) {
                 live.remove(old);
@@ -102,11 +102,20 @@ final class Tables {
     void linkInto(Path target) throws IOException {
         disk.createDirectories(target.resolve(TABLES));
         for (int number : live.keySet()) {
-            try {
-                disk.link(table(directory, number), table(target, number));
-            } catch (IOException e) {
-                write(table(target, number), read(table(directory, number)));
-            }
+            link(table(directory, number), table(target, number));
+        }
+    }
+
+    /** A mistake, since the manifest changes. */
+    void linkManifestInto(Path target) throws IOException {
+        link(directory.resolve(MANIFEST), target.resolve(MANIFEST));
+    }
+
+    private void link(Path file, Path name) throws IOException {
+        try {
+            disk.link(file, name);
+        } catch (IOException e) {
+            write(name, read(file));
         }
     }
 

@@ -26,10 +26,26 @@ record Checkpoint(FileTree tree, FileList list) {
      */
     void check(boolean readAll) throws IOException, DamagedException {
         for (FileList.File file : list.files()) {
-            String fault = faultOf(file, readAll);
-            if (fault != null) {
-                throw damaged(file, fault);
-            }
+            check(file, readAll);
+        }
+    }
+
+    void check(FileList.File file, boolean read) throws IOException, DamagedException {
+        String fault;
+        try {
+            fault = faultOf(file, read);
+        } catch (IOException e) {
+            throw unreadable(file, e);
+        }
+        if (fault != null) {
+            throw damaged(file, fault);
+        }
+    }
+
+    /** Reads a file, and throws at its end if it is damaged. */
+    void read(FileList.File file, FileTree.PieceSink sink) throws IOException, DamagedException {
+        if (!file.equals(tree.read(file.name(), sink))) {
+            throw damaged(file, WRONG_CHECKSUM);
         }
     }
 
@@ -40,7 +56,8 @@ record Checkpoint(FileTree tree, FileList list) {
         if (found == null || found.kind() != Disk.Attributes.Kind.FILE) {
             return tree.find(file.name() + BROKEN_SUFFIX) == null
                     ? "is missing"
-                    : "was found damaged, and has the suffix " + BROKEN_SUFFIX + " since";
+                    : "was found damaged, and has the suffix " + BROKEN_SUFFIX
+                            + " since (without the suffix, the member" + " starts with the damage)";
         }
         if (found.size() != file.size()) {
             return "has " + found.size() + " bytes instead of " + file.size();
@@ -48,6 +65,25 @@ record Checkpoint(FileTree tree, FileList list) {
         boolean suspect =
                 read || found.modified() >= tree.disk().attributes(tree.root()).modified();
         return suspect && !file.equals(tree.read(file.name(), (piece, position) -> {})) ? WRONG_CHECKSUM : null;
+    }
+
+    IOException unreadable(FileList.File file, IOException cause) {
+        return new IOException("reading " + tree.path(file.name()) + " failed: " + cause, cause);
+    }
+
+    /** Replaces the files that are not sound by those of an equal checkpoint. A crash leaves each old or new. */
+    void mendFrom(Checkpoint equal) throws IOException, DamagedException {
+        tree.createDirectories(list);
+        for (FileList.File file : list.files()) {
+            try {
+                check(file, true);
+            } catch (IOException | DamagedException unsound) {
+                equal.check(file, true);
+                tree.replace(file.name(), equal.tree, true);
+                tree.touch();
+            }
+        }
+        tree.syncDirectories(list);
     }
 
     DamagedException damaged(FileList.File file, String fault) {

@@ -20,33 +20,25 @@ import org.jspecify.annotations.Nullable;
  * {@link DiskMachine} uses the files where they are. Other kinds of snapshot pass unchanged.
  */
 public final class CheckpointStore implements SnapshotStore {
-    /** Hears of a file that proves to be damaged while it is streamed. */
-    interface DamageListener {
-        void onDamage(Checkpoint checkpoint, FileList.File file, StorageException damage) throws IOException;
-    }
-
     private final Checkpoints checkpoints;
     private final SnapshotStore snapshots;
 
     /** Whether the streams include the files. */
     private final boolean whole;
 
-    private final DamageListener listener;
-
     /** Releases a checkpoint that was read, which may delete it. */
     private final Executor releaser;
 
-    private CheckpointStore(Checkpoints checkpoints, boolean whole, DamageListener listener, Executor releaser) {
+    private CheckpointStore(Checkpoints checkpoints, boolean whole, Executor releaser) {
         this.checkpoints = checkpoints;
         this.snapshots = checkpoints.snapshots();
         this.whole = whole;
-        this.listener = listener;
         this.releaser = releaser;
     }
 
     /** The manifests alone. */
     public static SnapshotStore forNode(Checkpoints checkpoints) {
-        return new CheckpointStore(checkpoints, false, (checkpoint, file, damage) -> {}, Runnable::run);
+        return new CheckpointStore(checkpoints, false, Runnable::run);
     }
 
     /** The manifests, for a process that has not locked the data directory and so must change nothing. */
@@ -58,7 +50,7 @@ public final class CheckpointStore implements SnapshotStore {
 
     /** Whole streams, for a member that does not run. */
     public static SnapshotStore forStreams(Checkpoints checkpoints) {
-        return new CheckpointStore(checkpoints, true, (checkpoint, file, damage) -> {}, Runnable::run);
+        return forStreams(checkpoints, Runnable::run);
     }
 
     /**
@@ -66,8 +58,8 @@ public final class CheckpointStore implements SnapshotStore {
      *
      * @param worker deletes checkpoints, since a transfer may end on a thread that must not wait
      */
-    public static SnapshotStore forStreams(Checkpoints checkpoints, DiskMachine machine, Executor worker) {
-        return new CheckpointStore(checkpoints, true, machine::onDamage, worker);
+    public static SnapshotStore forStreams(Checkpoints checkpoints, Executor worker) {
+        return new CheckpointStore(checkpoints, true, worker);
     }
 
     @Override
@@ -92,13 +84,13 @@ public final class CheckpointStore implements SnapshotStore {
                 return plain;
             }
             checkpoint.check(false);
+            checkpoints.suspects().requireNone(checkpoint);
             held = true;
             return new CheckpointSource(snap.metadata(), manifest, checkpoint, hold);
         } catch (IOException e) {
             throw new StorageException(
-                    "the snapshot at index " + id.index() + " cannot be read: " + e
-                            + ". See what the system says about the disk and the permissions, or let this member join"
-                            + " again",
+                    "the snapshot at index " + id.index() + " cannot be read: " + e.getMessage()
+                            + ". Repair the disk, or let this member join again",
                     e);
         } finally {
             closeQuietly(snap);
@@ -160,7 +152,7 @@ public final class CheckpointStore implements SnapshotStore {
                 return head;
             }
             closeQuietly(packer);
-            Packer files = new Packer(checkpoint, listener);
+            Packer files = new Packer(checkpoint, checkpoints.suspects());
             packer = files;
             return new SequenceInputStream(head, files);
         }

@@ -37,6 +37,7 @@ public final class Checkpoints implements AutoCloseable {
     private final Disk disk;
     private final FileTree parent;
     private final FileSnapshotStore snapshots;
+    private final SuspectFiles suspects = new SuspectFiles();
 
     /** Guarded by this, like {@link #temporaries}. */
     private final List<Hold> holds = new ArrayList<>();
@@ -77,7 +78,10 @@ public final class Checkpoints implements AutoCloseable {
             Checkpoint target = of(index, list);
             synchronized (Checkpoints.this) {
                 requireOpen();
-                if (!maybeKeep(target)) {
+                if (disk.exists(target.tree().root())) {
+                    // A .snap file may need it at any moment.
+                    mend(target, new Checkpoint(temporary, list));
+                } else {
                     disk.rename(temporary.root(), target.tree().root());
                 }
                 disk.syncDirectory(parent.root());
@@ -103,6 +107,10 @@ public final class Checkpoints implements AutoCloseable {
 
     FileSnapshotStore snapshots() {
         return snapshots;
+    }
+
+    SuspectFiles suspects() {
+        return suspects;
     }
 
     synchronized Hold hold(long index) {
@@ -155,24 +163,17 @@ public final class Checkpoints implements AutoCloseable {
         } catch (IOException | Checkpoint.DamagedException e) {
             Checkpoint now = newest();
             if (checkpoint != null && now != null && now.tree().equals(checkpoint.tree())) {
-                return Optional.of(
-                        (e instanceof IOException ? "the checkpoint cannot be read: " : "") + e.getMessage());
+                return Optional.of(String.valueOf(e.getMessage()));
             }
         }
         return Optional.empty();
     }
 
-    /** Keeps a sound directory of the same name, which a {@code .snap} file may need, and deletes a damaged one. */
-    private boolean maybeKeep(Checkpoint existing) throws IOException {
-        if (!disk.exists(existing.tree().root())) {
-            return false;
-        }
+    private static void mend(Checkpoint existing, Checkpoint equal) throws IOException {
         try {
-            existing.check(true);
-            return true;
+            existing.mendFrom(equal);
         } catch (Checkpoint.DamagedException e) {
-            existing.tree().delete();
-            return false;
+            throw new IOException(e.getMessage(), e);
         }
     }
 
@@ -222,14 +223,10 @@ public final class Checkpoints implements AutoCloseable {
         return false;
     }
 
-    /**
-     * Renames a damaged file, so that its checkpoint is never used again.
-     *
-     * @param last whether no further checkpoint may be published, because it would hold the same file
-     */
-    synchronized void setAside(Checkpoint checkpoint, FileList.File file, boolean last) throws IOException {
+    /** Renames a damaged file, so that no start uses it. No further checkpoint is published: it would hold the same file. */
+    synchronized void setAside(Checkpoint checkpoint, FileList.File file) throws IOException {
         requireOpen();
-        closed = last;
+        closed = true;
         Path path = checkpoint.tree().path(file.name());
         Path aside = checkpoint.tree().path(file.name() + Checkpoint.BROKEN_SUFFIX);
         disk.rename(path, aside);

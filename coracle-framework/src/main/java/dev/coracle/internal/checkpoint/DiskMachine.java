@@ -2,7 +2,9 @@ package dev.coracle.internal.checkpoint;
 
 import dev.coracle.DiskStateMachine;
 import dev.coracle.StateMachine;
+import dev.coracle.World;
 import dev.coracle.internal.application.ApplicationCode;
+import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Logging;
 import dev.coracle.internal.settings.Version;
 import dev.coracle.internal.state.MachineSnapshots;
@@ -14,6 +16,7 @@ import java.io.PushbackInputStream;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -30,7 +33,8 @@ public final class DiskMachine implements MachineSnapshots {
     private final DiskStateMachine<?, ?> machine;
     private final WorkingDirectory working;
     private final Checkpoints checkpoints;
-    private final Consumer<StorageException> stop;
+    private final Surroundings member;
+    private final DamageWatch damage;
     private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
 
     private boolean open;
@@ -45,17 +49,27 @@ public final class DiskMachine implements MachineSnapshots {
         void fill() throws IOException, StorageException;
     }
 
-    /** @param stop stops the member */
+    /**
+     * What the machine needs of its member.
+     *
+     * @param stop stops the member
+     * @param worker may wait for the disk
+     */
+    public record Surroundings(
+            Consumer<StorageException> stop, World.Worker worker, long electionNanos, OtherMembers others) {}
+
     public DiskMachine(
             DiskStateMachine<?, ?> machine,
             Disk disk,
             Path dataDirectory,
             Checkpoints checkpoints,
-            Consumer<StorageException> stop) {
+            Surroundings member) {
         this.machine = machine;
         this.working = new WorkingDirectory(disk, dataDirectory, checkpoints);
         this.checkpoints = checkpoints;
-        this.stop = stop;
+        this.member = member;
+        this.damage = new DamageWatch(checkpoints, working, member);
+        checkpoints.suspects().onFailure(damage::begin);
     }
 
     @Override
@@ -132,13 +146,20 @@ public final class DiskMachine implements MachineSnapshots {
         return new StorageException(what + ": " + ApplicationCode.describe(cause) + ". " + advice, cause);
     }
 
+    /** Until the cluster requires checkpoints, they wait until it is clear that no majority is on the heap. */
+    @Override
+    public boolean mayPin(Version required) {
+        return required.covers(Version.CHECKPOINTS) || member.others().isMajorityKnown();
+    }
+
     @Override
     public StateMachine.PinnedState pin(long index, Version required) {
-        Optional<StateMachine.PinnedState> old = required.covers(Version.CHECKPOINTS) ? Optional.empty() : snapshot();
+        Optional<StateMachine.PinnedState> old = required.covers(Version.CHECKPOINTS) ? Optional.empty() : forHeap();
         if (old.isPresent()) {
             return old.get();
         }
-        PinnedCheckpoint checkpoint = new PinnedCheckpoint(checkpoints, index, working, stop, size -> fileBytes = size);
+        PinnedCheckpoint checkpoint =
+                new PinnedCheckpoint(checkpoints, index, working, member.stop(), size -> fileBytes = size);
         checkpoint.take(machine);
         return checkpoint;
     }
@@ -148,7 +169,21 @@ public final class DiskMachine implements MachineSnapshots {
     public Optional<StateMachine.PinnedState> pinDigest(Version required) {
         return required.covers(Version.CHECKPOINTS)
                 ? digest().or(this::snapshot)
-                : snapshot().or(this::digest);
+                : forHeap().or(this::digest);
+    }
+
+    /** The state as a machine on the heap has it. If the machine lacks that and a member needs it, writing it fails. */
+    private Optional<StateMachine.PinnedState> forHeap() {
+        Optional<StateMachine.PinnedState> snapshot = snapshot();
+        OptionalLong onHeap = member.others().anyOnHeap();
+        if (snapshot.isPresent() || onHeap.isEmpty()) {
+            return snapshot;
+        }
+        return Optional.of(out -> {
+            throw new IOException(Ids.nameOf(onHeap.getAsLong()) + " has its state machine on the heap, and this"
+                    + " DiskStateMachine does not implement snapshot. Implement it, or move that member to the disk;"
+                    + " until then the log keeps all commands");
+        });
     }
 
     private Optional<StateMachine.PinnedState> snapshot() {
@@ -173,19 +208,9 @@ public final class DiskMachine implements MachineSnapshots {
         return fileBytes;
     }
 
-    /**
-     * Called on any thread. A damaged copy is replaced by the next checkpoint. A file that the machine still uses would be in
-     * that one too, so the member stops.
-     */
-    void onDamage(Checkpoint checkpoint, FileList.File file, StorageException damage) throws IOException {
-        boolean inUse = working.shares(file.name(), checkpoint.tree().find(file.name()));
-        try {
-            checkpoints.setAside(checkpoint, file, inUse);
-        } finally {
-            if (inUse) {
-                stop.accept(damage);
-            }
-        }
+    @Override
+    public @Nullable String fault() {
+        return damage.fault();
     }
 
     @Override

@@ -103,6 +103,18 @@ public record FileTree(Disk disk, Path root) {
         }
     }
 
+    /** Replaces a file in one step by a copy of the one that has this name in a tree, which may be this one. */
+    void replace(String name, FileTree source, boolean sync) throws IOException {
+        Path temporary = path(name + ".coracle-copy");
+        try (DiskFile copy = disk.open(temporary, Disk.Mode.CREATE_OR_TRUNCATE)) {
+            source.read(name, copy::write);
+            if (sync) {
+                copy.sync();
+            }
+        }
+        disk.rename(temporary, path(name));
+    }
+
     /** Deletes all but the root, which may be a link or a mount point. Follows no other link, and syncs nothing. */
     public void deleteContents() throws IOException {
         for (String name : disk.list(root)) {

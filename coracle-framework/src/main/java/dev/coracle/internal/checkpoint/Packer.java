@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /** Reads a checkpoint's files as one stream. The last bytes of a damaged file are never returned. */
 final class Packer extends InputStream {
     private final Checkpoint checkpoint;
-    private final CheckpointStore.DamageListener listener;
+    private final SuspectFiles suspects;
     private final Iterator<FileList.File> remaining;
     private final CRC32C checksum = new CRC32C();
 
@@ -24,9 +24,9 @@ final class Packer extends InputStream {
 
     private record Reading(FileList.File listed, DiskFile file) {}
 
-    Packer(Checkpoint checkpoint, CheckpointStore.DamageListener listener) {
+    Packer(Checkpoint checkpoint, SuspectFiles suspects) {
         this.checkpoint = checkpoint;
-        this.listener = listener;
+        this.suspects = suspects;
         remaining = checkpoint.list().files().stream()
                 .filter(file -> file.size() > 0)
                 .iterator();
@@ -46,16 +46,19 @@ final class Packer extends InputStream {
         if (reading == null && !remaining.hasNext()) {
             return length == 0 ? 0 : -1;
         }
+        FileList.File listed = reading == null ? remaining.next() : reading.listed();
         try {
-            return read(reading == null ? openNext() : reading, ByteBuffer.wrap(target, offset, length));
-        } catch (IOException e) {
+            return read(reading == null ? open(listed) : reading, ByteBuffer.wrap(target, offset, length));
+        } catch (IOException | Checkpoint.DamagedException e) {
+            suspects.add(listed);
             close();
-            throw e;
+            throw e instanceof IOException cause
+                    ? checkpoint.unreadable(listed, cause)
+                    : new IOException(e.getMessage(), e);
         }
     }
 
-    private Reading openNext() throws IOException {
-        FileList.File next = remaining.next();
+    private Reading open(FileList.File next) throws IOException {
         FileTree tree = checkpoint.tree();
         reading = new Reading(next, tree.disk().open(tree.path(next.name()), Disk.Mode.READ));
         position = 0;
@@ -63,7 +66,7 @@ final class Packer extends InputStream {
         return reading;
     }
 
-    private int read(Reading from, ByteBuffer target) throws IOException {
+    private int read(Reading from, ByteBuffer target) throws IOException, Checkpoint.DamagedException {
         FileList.File listed = from.listed();
         ByteBuffer piece =
                 target.slice(target.position(), (int) Math.min(target.remaining(), listed.size() - position));
@@ -72,9 +75,7 @@ final class Packer extends InputStream {
         position += count;
         boolean complete = position == listed.size();
         if (count < piece.capacity() || (complete && (int) checksum.getValue() != listed.checksum())) {
-            Checkpoint.DamagedException damage = checkpoint.damaged(listed, Checkpoint.WRONG_CHECKSUM);
-            listener.onDamage(checkpoint, listed, damage);
-            throw new IOException(damage.getMessage(), damage);
+            throw checkpoint.damaged(listed, Checkpoint.WRONG_CHECKSUM);
         }
         if (complete) {
             closeFile();

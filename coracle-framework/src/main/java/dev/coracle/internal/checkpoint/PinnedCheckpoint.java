@@ -25,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  * the files that the previous checkpoint does not have, publishes the directory, and writes the list.
  */
 final class PinnedCheckpoint implements MachineSnapshots.PinnedFiles {
+    /** An engine's own checkpoint may link small files that its machine has not thought of. */
+    private static final long NEGLIGIBLE_BYTES = 1 << 20;
+
     private final Checkpoints checkpoints;
     private final Checkpoints.Hold hold;
     private final WorkingDirectory working;
@@ -62,24 +65,47 @@ final class PinnedCheckpoint implements MachineSnapshots.PinnedFiles {
             if (!tree.disk().exists(tree.root())) {
                 throw new IOException("checkpoint(target) must create the directory " + tree.root());
             }
-            SortedMap<String, Disk.Attributes> files = tree.files();
-            Set<String> copies = new HashSet<>();
-            for (Map.Entry<String, Disk.Attributes> file : files.entrySet()) {
-                if (!working.shares(file.getKey(), file.getValue())) {
-                    copies.add(file.getKey());
-                    copiedBytes += file.getValue().size();
-                    if (machine.neverChanges(file.getKey())) {
-                        working.onUnshared(file.getKey());
-                    }
-                }
-            }
-            taken = new Taken(tree, files, copies);
+            Set<String> copies = separateCopies(tree, machine);
+            taken = new Taken(tree, tree.files(), copies);
         } catch (Exception e) {
             failure = new IOException(
                     "the state machine's checkpoint failed: " + ApplicationCode.describe(e)
                             + ". The log keeps all commands until a later one succeeds",
                     e);
         }
+    }
+
+    /** Leaves a file shared only if the machine has linked it and also says that it never changes. Returns the others. */
+    private Set<String> separateCopies(FileTree tree, DiskStateMachine<?, ?> machine) throws IOException {
+        Set<String> copies = new HashSet<>(Set.of(CopyList.NAME));
+        List<String> listed = new ArrayList<>();
+        long unlinkedBytes = 0;
+        for (Map.Entry<String, Disk.Attributes> file : tree.files().entrySet()) {
+            String name = file.getKey();
+            boolean linked = working.shares(name, file.getValue());
+            boolean neverChanges = machine.neverChanges(name);
+            if (linked && neverChanges) {
+                continue;
+            }
+            copies.add(name);
+            copiedBytes += file.getValue().size();
+            if (linked) {
+                tree.replace(name, tree, false);
+                unlinkedBytes += file.getValue().size();
+                if (unlinkedBytes > NEGLIGIBLE_BYTES) {
+                    working.warnOfCopies("neverChanges is false for " + name);
+                }
+            } else if (neverChanges) {
+                if (!working.has(name)) {
+                    // It was a link, and the engine has just deleted its own name.
+                    continue;
+                }
+                working.warnOfCopies("the checkpoint has a copy of " + name);
+            }
+            listed.add(name);
+        }
+        CopyList.write(tree, listed);
+        return copies;
     }
 
     @Override

@@ -7,6 +7,7 @@ import dev.coracle.node.StorageException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
+import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -37,6 +38,10 @@ final class WorkingDirectory {
         return tree.root();
     }
 
+    boolean has(String name) throws IOException {
+        return tree.find(name) != null;
+    }
+
     /** Tells whether a checkpoint's file is a link to the file of that name here. */
     boolean shares(String name, Disk.@Nullable Attributes file) throws IOException {
         return tree.has(name, file);
@@ -58,11 +63,15 @@ final class WorkingDirectory {
         tree.deleteContents();
     }
 
-    /** Links the files that never change, and copies the others. */
+    /** Links the files that never change and that the machine has linked itself, and copies the others. */
     void fill(Checkpoint checkpoint, Predicate<String> neverChanges) throws IOException, StorageException {
         tree.createDirectories(checkpoint.list());
+        Set<String> copies = CopyList.read(checkpoint);
         for (FileList.File file : checkpoint.list().files()) {
-            if (!neverChanges.test(file.name())) {
+            if (file.name().equals(CopyList.NAME)) {
+                continue;
+            }
+            if (copies.contains(file.name()) || !neverChanges.test(file.name())) {
                 copy(checkpoint, file);
                 continue;
             }
@@ -77,13 +86,10 @@ final class WorkingDirectory {
 
     private void copy(Checkpoint checkpoint, FileList.File file) throws IOException, StorageException {
         try (DiskFile copy = disk.open(tree.path(file.name()), Disk.Mode.CREATE_NEW)) {
-            FileList.File found = checkpoint.tree().read(file.name(), (piece, position) -> {
+            checkpoint.read(file, (piece, position) -> {
                 checkpoints.requireOpen();
                 copy.write(piece, position);
             });
-            if (!found.equals(file)) {
-                throw checkpoint.damaged(file, Checkpoint.WRONG_CHECKSUM);
-            }
         }
     }
 
@@ -94,22 +100,18 @@ final class WorkingDirectory {
             bytes.transferTo(unpacker);
             unpacker.finish();
         }
-    }
-
-    /** Notes that a checkpoint does not share a file that never changes. The engine may just have deleted it. */
-    void onUnshared(String name) throws IOException {
-        if (tree.find(name) != null) {
-            warnOfCopies("the checkpoint has a copy of " + name);
+        if (has(CopyList.NAME)) {
+            disk.delete(tree.path(CopyList.NAME));
         }
     }
 
-    private void warnOfCopies(String cause) {
+    void warnOfCopies(String cause) {
         if (!warnedOfCopies) {
             warnedOfCopies = true;
             LOG.warn(
-                    "files that never change are copied and not linked between {} and its checkpoints, so starts and"
-                            + " snapshots cost the whole state: {}. Keep the data directory on one file system that has"
-                            + " hard links",
+                    "files are copied and not linked between {} and its checkpoints, so starts and snapshots cost the"
+                            + " whole state: {}. A file is linked only if checkpoint links it, neverChanges is true for"
+                            + " it, and the data directory is on one file system that has hard links",
                     path(),
                     cause);
         }

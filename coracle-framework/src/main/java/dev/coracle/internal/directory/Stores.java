@@ -18,8 +18,6 @@ import dev.coracle.raft.SnapshotMetadata;
 import dev.coracle.wal.FileSnapshotStore;
 import dev.coracle.wal.WalLogStore;
 import dev.coracle.wal.WalOptions;
-import java.util.concurrent.Executor;
-import java.util.function.Consumer;
 
 /**
  * A member's snapshot store and log. The log is opened only once the member is allowed to run.
@@ -50,16 +48,14 @@ public record Stores(
      * Opens the snapshots, and prepares the log.
      *
      * @param machine takes and restores snapshots, unless the machine of the settings is on disk
-     * @param stop stops the member
-     * @param worker may wait for the disk
+     * @param member used only if it is
      */
     public static Stores open(
             Settings<?, ?, ?> settings,
             World world,
             DataDirectory directory,
             StateMachine<?, ?> machine,
-            Consumer<StorageException> stop,
-            Executor worker)
+            DiskMachine.Surroundings member)
             throws StorageException {
         if (settings.inMemory) {
             MemorySnapshotStore snapshots = new MemorySnapshotStore();
@@ -72,10 +68,10 @@ public record Stores(
             return ofStreams(snapshots, machine, log);
         }
         Checkpoints checkpoints = new Checkpoints(world.disk(), snapshots);
-        DiskMachine diskMachine = new DiskMachine(onDisk, world.disk(), directory.path(), checkpoints, stop);
+        DiskMachine diskMachine = new DiskMachine(onDisk, world.disk(), directory.path(), checkpoints, member);
         return new Stores(
                 CheckpointStore.forNode(checkpoints),
-                CheckpointStore.forStreams(checkpoints, diskMachine, worker),
+                CheckpointStore.forStreams(checkpoints, member.worker()::execute),
                 diskMachine,
                 () -> {
                     LogStore opened = log.open();

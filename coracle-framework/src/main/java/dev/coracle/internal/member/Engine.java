@@ -11,6 +11,7 @@ import dev.coracle.internal.application.MachineUse;
 import dev.coracle.internal.backup.BackupSender;
 import dev.coracle.internal.backup.BackupSource;
 import dev.coracle.internal.backup.SnapshotTaker;
+import dev.coracle.internal.checkpoint.DiskMachine;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.DataDirectory;
@@ -172,12 +173,18 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
         timer = resources.timer;
         timing = resources.timing;
         machine = new MachineUse<>(settings.machine, settings.applied);
-        stores = Stores.open(settings, world, directory, machine, lifecycle::fail, resources.backupWorker::execute);
+        node = new NodeSlot(file.id(), lifecycle);
+        DiskPeers others = new DiskPeers(node, this::versions, this::reports, timing);
+        stores = Stores.open(
+                settings,
+                world,
+                directory,
+                machine,
+                new DiskMachine.Surroundings(lifecycle::fail, resources.backupWorker, timing.electionNanos(), others));
         transfers = new TransferTracker(stores.streams());
 
         long firstSequence = world.random().nextLong();
         RaftifyFormat raftify = file.dialect() == Dialect.RAFT_RS ? new RaftifyFormat(firstSequence) : null;
-        node = new NodeSlot(file.id(), lifecycle);
         replica = newReplica(raftify == null ? NativeFormat.INSTANCE : raftify);
         LongFunction<@Nullable String> hints =
                 id -> raftify == null ? file().peers().get(id) : raftify.addressOf(id);

@@ -8,6 +8,7 @@ import java.io.InputStream;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /** How the application's state gets into the snapshots behind their head, and back. Called on the applier thread. */
 public interface MachineSnapshots {
@@ -43,6 +44,11 @@ public interface MachineSnapshots {
     /** Called first, unless a snapshot is restored first. */
     default void beginEmpty() throws StorageException {}
 
+    /** False postpones the next {@link #pin}. Thread-safe. */
+    default boolean mayPin(Version required) {
+        return true;
+    }
+
     /** Pins the state at an index, in a format that the version which the cluster requires there can read. */
     StateMachine.PinnedState pin(long index, Version required);
 
@@ -55,6 +61,11 @@ public interface MachineSnapshots {
     /** The size of the last checkpoint. Thread-safe. */
     default long fileBytes() {
         return 0;
+    }
+
+    /** Why no snapshot can be sent, not even a new one; null if one can. Thread-safe. */
+    default @Nullable String fault() {
+        return null;
     }
 
     /** Called last. Does not throw. */

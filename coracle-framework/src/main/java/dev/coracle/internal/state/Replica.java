@@ -326,7 +326,7 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
 
     @Override
     public boolean reserveSnapshot() {
-        return pinPermit.tryAcquireForSnapshot();
+        return snapshots.mayPin(required()) && pinPermit.tryAcquireForSnapshot();
     }
 
     @Override
@@ -376,6 +376,11 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
     @Override
     public long snapshotFileBytes() {
         return snapshots.fileBytes();
+    }
+
+    @Override
+    public @Nullable String snapshotFault() {
+        return snapshots.fault();
     }
 
     @Override

@@ -15,7 +15,9 @@ import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Replica;
 import dev.coracle.node.Reply;
 import dev.coracle.node.StorageException;
+import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.concurrent.CompletableFuture;
@@ -90,6 +92,23 @@ public final class MemberVersions {
         return Math.max(lowest, required().application());
     }
 
+    /** Tells whether a majority of the current voters have stated a version. */
+    public boolean isMajorityKnown() {
+        List<Long> voters = replica.membership().configuration().voters();
+        long known = voters.stream()
+                .filter(id -> id == node.id() || stated.containsKey(id))
+                .count();
+        return node.hasReplayed() && known > voters.size() / 2;
+    }
+
+    /** Another member whose last stated version has no checkpoints. */
+    public OptionalLong anyOnHeap() {
+        return others().stream()
+                .filter(id -> !stated.getOrDefault(id, Version.CHECKPOINTS).covers(Version.CHECKPOINTS))
+                .mapToLong(Long::longValue)
+                .findFirst();
+    }
+
     /** Includes the directory's peers, since a new member has not applied the first entries yet. */
     private SortedSet<Long> others() {
         MemberTable table = replica.membership().table();
@@ -103,10 +122,11 @@ public final class MemberVersions {
         return directory.member().dialect() == Dialect.NATIVE
                 && !node.hasStopped()
                 && (own.application() > required().application()
+                        || own.hasCheckpointsUnlike(required())
                         || (usesLevels && required().isNone()));
     }
 
-    /** Asks the other members regularly, for as long as the application has a use for the answers. */
+    /** Asks the other members regularly, for as long as this member has a use for the answers. */
     public void poll() {
         if (needsAnswers()) {
             for (long id : others()) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.Cluster;
+import dev.coracle.ClusterClient;
 import dev.coracle.Codec;
 import dev.coracle.Inspector;
 import dev.coracle.Internals;
@@ -248,8 +249,17 @@ class DiskMachineTest {
                 .hasMessageContaining("join again");
     }
 
+    private static void awaitWarning(Raft<?, ?, ?> raft, String text) {
+        Cluster.until("a warning", () -> raft.status().warnings().toString().contains(text));
+    }
+
+    private static void awaitVoters(Raft<?, ?, ?> raft, int count) {
+        Cluster.until(
+                count + " voters", () -> raft.status().configuration().voters().size() == count);
+    }
+
     @Test
-    void rotInAFileThatTheMachineUsesStopsTheSenderForGood() throws Exception {
+    void aSoleMemberWithRotInAFileInUseWarnsAndGoesOn() throws Exception {
         var raft = startWithTwoSegments(new FileJournal());
         assertThat(Inspector.findCheckpointDamage(root.resolve("a/snap"))).isEmpty();
         rot(checkpointFile("segments/0"));
@@ -258,7 +268,35 @@ class DiskMachineTest {
         assertThatThrownBy(() -> raft.backup(OutputStream.nullOutputStream()))
                 .hasMessageContaining("segments/0 does not match its checksum");
 
-        assertThat(raft.stopped().join().text()).contains("segments/0 does not match its checksum");
+        awaitWarning(raft, "segments/0 does not match its checksum");
+        assertThat(raft.propose("three").join()).isEqualTo(3);
+        Files.writeString(root.resolve("a/state/segments/0"), "one\n");
+        Cluster.until("no warning", () -> raft.status().warnings().isEmpty());
+        raft.backup(OutputStream.nullOutputStream());
+    }
+
+    @Test
+    void rotInAFileInUseStopsTheMemberOnceTheOthersHaveAMajority() throws Exception {
+        var a = startWithTwoSegments(new FileJournal());
+        var b = start("b", new FileJournal());
+        var c = start("c", new FileJournal());
+        awaitVoters(b, 3);
+        c.close();
+        rot(root.resolve("a/state/segments/0"));
+
+        assertThatThrownBy(() -> a.backup(OutputStream.nullOutputStream()))
+                .hasMessageContaining("segments/0 does not match its checksum");
+
+        Cluster.until("the handover", () -> b.status().leader() == b.id());
+        assertThat(b.propose("three").join()).isEqualTo(3);
+        try (ClusterClient client = ClusterClient.open(List.of(addresses.get("a"), addresses.get("b")))) {
+            client.backup(OutputStream.nullOutputStream());
+        }
+        assertThat(a.stopped()).isNotDone();
+
+        c = start("c", new FileJournal());
+        assertThat(a.stopped().join().text()).contains("segments/0 does not match its checksum");
+        assertThat(lines(c)).containsExactly("one", "two", "three");
         assertRefused("segments/0 was found damaged");
         assertThat(Inspector.findCheckpointDamage(root.resolve("a/snap")).orElseThrow())
                 .contains("segments/0");
@@ -288,8 +326,9 @@ class DiskMachineTest {
     }
 
     @Test
-    void aWrongNeverChangesLeavesASoundCheckpointIfTheMachineCopies() throws Exception {
+    void aFileThatTheCheckpointCopiedIsNotLinkedAtAStart() throws Exception {
         startWithTwoSegments(new FileJournal()).close();
+        assertThat(checkpointFile(".coracle-copies")).hasContent("count");
         var raft = start("a", new FileJournal() {
             @Override
             public boolean neverChanges(String file) {
@@ -297,12 +336,42 @@ class DiskMachineTest {
             }
         });
         Files.writeString(root.resolve("a/state/count"), "modified");
+        raft.close();
+
+        assertThat(lines(start("a", new FileJournal()))).containsExactly("one", "two");
+        assertThat(root.resolve("a/state/.coracle-copies")).doesNotExist();
+    }
+
+    @Test
+    void aLinkToAFileThatMayChangeIsReplacedByACopy() throws Exception {
+        var raft = startWithTwoSegments(new FileJournal() {
+            @Override
+            public boolean neverChanges(String file) {
+                return false;
+            }
+        });
+        Files.writeString(root.resolve("a/state/segments/0"), "modified");
+        raft.close();
+
+        assertThat(lines(start("a", new FileJournal()))).containsExactly("one", "two");
+    }
+
+    @Test
+    void aModifiedFileThatIsNoLongerLinkedLeavesASoundCheckpoint() throws Exception {
+        FileJournal machine = new FileJournal() {
+            @Override
+            public boolean neverChanges(String file) {
+                return applied < 3 && super.neverChanges(file);
+            }
+        };
+        var raft = startWithTwoSegments(machine);
+        Files.writeString(root.resolve("a/state/segments/0"), "six\n");
         raft.propose("three").join();
 
         var unused = raft.snapshot();
 
-        assertThat(raft.stopped().join().text()).contains("count was modified");
-        assertThat(lines(start("a", new FileJournal()))).containsExactly("one", "two", "three");
+        assertThat(raft.stopped().join().text()).contains("segments/0 was modified");
+        assertThat(lines(start("a", new FileJournal()))).containsExactly("six", "two", "three");
     }
 
     @Test
@@ -412,6 +481,41 @@ class DiskMachineTest {
         assertThat(newestIsCheckpoint("b")).isTrue();
         assertThatThrownBy(() -> start("c", new Journal())).hasMessageContaining("has its state machine on the heap");
         assertThat(Files.readString(root.resolve("b/cluster"))).containsPattern("format.*3");
+    }
+
+    @Test
+    void aMachineWithoutSnapshotTakesNoCheckpointWhileAMemberIsOnTheHeap() throws Exception {
+        var a = start("a", new Journal());
+        var b = start("b", new Journal());
+        awaitVoters(b, 2);
+        a.propose("one").join();
+        a.close();
+        var moved = start("a", new FileJournal());
+        moved.propose("two").join();
+
+        String reason =
+                "node 2 has its state machine on the heap, and this DiskStateMachine does not implement snapshot";
+        assertThatThrownBy(() -> moved.snapshot().join()).hasMessageContaining(reason);
+        assertThat(moved.verify(Cluster.PATIENCE).join().problems())
+                .singleElement()
+                .asString()
+                .contains(reason);
+
+        // Nor while it cannot know: the replayed log makes a snapshot due.
+        moved.close();
+        b.close();
+        var alone = builder("a", new FileJournal()).snapshotEntries(1).start();
+        started.add(alone);
+        var last = start("b", new Journal());
+        alone.propose("three").join();
+        assertThat(root.resolve("a/checkpoints")).doesNotExist();
+
+        last.close();
+        start("b", new FileJournal());
+        Cluster.until(
+                "the switch", () -> Internals.engine(alone).replica().required().level() == 4);
+        alone.snapshot().join();
+        assertThat(newestIsCheckpoint("a")).isTrue();
     }
 
     /** A member without checkpoints stores a received stream whole, and then stops. */

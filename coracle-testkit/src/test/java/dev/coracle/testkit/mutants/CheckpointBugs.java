@@ -34,9 +34,15 @@ final class CheckpointBugs {
             bug(
                     "a file that changes is linked into the working directory",
                     Invariant.SOUND_DISK_ACCEPTED,
-                    "DiskMachine.java",
-                    "machine::neverChanges",
-                    "name -> true"),
+                    "WorkingDirectory.java",
+                    "copies.contains(file.name()) || ",
+                    ""),
+            bug(
+                    "a file that changes stays linked in a checkpoint",
+                    Invariant.SOUND_DISK_ACCEPTED,
+                    "PinnedCheckpoint.java",
+                    "tree.replace(name, tree, false);",
+                    ""),
             bug(
                     "a machine is closed while a state is pinned",
                     Invariant.OPEN_BEFORE_USE,

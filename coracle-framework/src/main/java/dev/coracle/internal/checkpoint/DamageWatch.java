@@ -1,0 +1,105 @@
+package dev.coracle.internal.checkpoint;
+
+import dev.coracle.internal.base.Logging;
+import java.io.IOException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Watches a damaged or unreadable file that the machine still uses, and that every further checkpoint would therefore have.
+ * The member cannot send its state, so it leaves leadership to others. If the file is damaged, the member stops for good, but
+ * only once the cluster works without it: its log and its vote are sound, and its state may be the only one.
+ */
+final class DamageWatch {
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+
+    /** Each look reads the file. */
+    private static final int ELECTION_TIMEOUTS_PER_LOOK = 5;
+
+    private final Checkpoints checkpoints;
+    private final WorkingDirectory working;
+    private final DiskMachine.Surroundings member;
+    private final AtomicBoolean watching = new AtomicBoolean();
+    private volatile @Nullable String fault;
+
+    /** @param cause an {@link IOException} if the file cannot be read, which may pass */
+    private record Finding(Checkpoint checkpoint, FileList.File file, Exception cause) {}
+
+    DamageWatch(Checkpoints checkpoints, WorkingDirectory working, DiskMachine.Surroundings member) {
+        this.checkpoints = checkpoints;
+        this.working = working;
+        this.member = member;
+    }
+
+    /** Why the member cannot send its state, or null. Thread-safe. */
+    @Nullable
+    String fault() {
+        return fault;
+    }
+
+    /** Begins to watch, unless it does already. Thread-safe. */
+    void begin() {
+        if (watching.compareAndSet(false, true)) {
+            member.worker().execute(this::look);
+        }
+    }
+
+    private void look() {
+        Finding found = find();
+        if (found == null) {
+            fault = null;
+            watching.set(false);
+            return;
+        }
+        String text = "it can send no snapshot and no backup, because "
+                + found.cause().getMessage();
+        if (fault == null) {
+            LOG.error("this member leaves leadership to others: {}", text);
+        }
+        // Before the others are asked: of two damaged members, at least one sees the other's warning.
+        fault = text;
+        if (found.cause() instanceof Checkpoint.DamagedException) {
+            member.others().ifMajorityWithoutThis(() -> member.worker().execute(this::stopIfDamaged));
+        }
+        member.worker().schedule(this::look, ELECTION_TIMEOUTS_PER_LOOK * member.electionNanos());
+    }
+
+    private @Nullable Finding find() {
+        Checkpoint newest = checkpoints.newest();
+        if (newest == null) {
+            return null;
+        }
+        for (FileList.File file : checkpoints.suspects().in(newest)) {
+            try {
+                checkpoints.suspects().recheck(newest, file);
+            } catch (IOException | Checkpoint.DamagedException e) {
+                if (isInUse(newest, file)) {
+                    return new Finding(newest, file, e);
+                }
+            }
+        }
+        return null;
+    }
+
+    private boolean isInUse(Checkpoint checkpoint, FileList.File file) {
+        try {
+            return working.shares(file.name(), checkpoint.tree().find(file.name()));
+        } catch (IOException unknown) {
+            return true;
+        }
+    }
+
+    private void stopIfDamaged() {
+        Finding found = find();
+        if (found != null && found.cause() instanceof Checkpoint.DamagedException damage) {
+            try {
+                checkpoints.setAside(found.checkpoint(), found.file());
+            } catch (IOException e) {
+                damage.addSuppressed(e);
+            }
+            member.stop().accept(damage);
+        }
+    }
+}

@@ -1,0 +1,64 @@
+package dev.coracle.internal.member;
+
+import dev.coracle.MemberReport;
+import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.checkpoint.OtherMembers;
+import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.status.ReportCollector;
+import dev.coracle.internal.version.MemberVersions;
+import dev.coracle.node.NodeView;
+import dev.coracle.node.RaftNode;
+import dev.coracle.raft.ConfState;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.function.Supplier;
+
+/** Answers the questions of a machine on disk from the members' versions and reports, which are assembled after it. */
+record DiskPeers(NodeSlot node, Supplier<MemberVersions> versions, Supplier<ReportCollector> reports, Timing timing)
+        implements OtherMembers {
+    @Override
+    public boolean isMajorityKnown() {
+        return versions.get().isMajorityKnown();
+    }
+
+    @Override
+    public OptionalLong anyOnHeap() {
+        return versions.get().anyOnHeap();
+    }
+
+    @Override
+    public void ifMajorityWithoutThis(Runnable action) {
+        reports.get()
+                .collect(
+                        timing.nanoTime() + timing.electionNanos(),
+                        Replies.of(
+                                all -> {
+                                    if (hasMajorityWithoutThis(all)) {
+                                        action.run();
+                                    }
+                                },
+                                failure -> {}));
+    }
+
+    /** Counts the other voters that keep up with another leader and warn of nothing. */
+    private boolean hasMajorityWithoutThis(List<MemberReport> all) {
+        RaftNode running = node.get();
+        if (running == null) {
+            return false;
+        }
+        NodeView view = running.view();
+        ConfState configuration = view.configuration();
+        long healthy = all.stream()
+                .filter(report -> report.member().id() != node.id()
+                        && configuration.voters().contains(report.member().id())
+                        && report.isAnswered()
+                        && report.leader() == view.leader()
+                        && report.unreadyReason().isEmpty()
+                        && report.warnings().isEmpty())
+                .count();
+        return view.leader() != node.id()
+                && !configuration.isJoint()
+                && healthy > configuration.voters().size() / 2;
+    }
+}

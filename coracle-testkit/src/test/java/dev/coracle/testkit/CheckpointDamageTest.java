@@ -1,0 +1,141 @@
+package dev.coracle.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.coracle.Codec;
+import dev.coracle.sim.SimDisk;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.SplittableRandom;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Three members with machines on disk. One follower needs the leader's checkpoint, which has a fault. */
+class CheckpointDamageTest {
+    private static final Duration PATIENCE = Duration.ofSeconds(20);
+
+    private final SimulatedCluster<String, String> cluster = new SimulatedCluster<>(
+            1,
+            RegisterMachine::new,
+            Codec.utf8(),
+            Codec.utf8(),
+            builder -> builder.catchUpEntries(0).segmentBytes(8_192));
+    private int leader;
+    private int behind;
+    private int other;
+
+    @BeforeEach
+    void leaveAFollowerBehind() {
+        DiskMachines machines = new DiskMachines(cluster, new SplittableRandom(1));
+        machines.stopCompactions();
+        cluster.setDiskMachines(machines);
+        for (int host = 0; host < 3; host++) {
+            cluster.addHost();
+        }
+        for (int host = 0; host < 3; host++) {
+            cluster.startFirst(host, 3);
+        }
+        until(() -> cluster.leader() >= 0);
+        cluster.run(Duration.ofSeconds(2));
+        leader = cluster.leader();
+        behind = (leader + 1) % 3;
+        other = (leader + 2) % 3;
+        cluster.kill(behind);
+        for (int i = 0; i < 50; i++) {
+            cluster.member(leader).propose("put a " + "x".repeat(1_000)).join();
+        }
+        cluster.member(leader).propose("put a short").join();
+        cluster.member(leader).snapshot().join();
+        cluster.run(SimulatedCluster.TICK);
+        assertThat(cluster.member(leader).status().firstIndex()).isGreaterThan(50);
+    }
+
+    @AfterEach
+    void close() {
+        cluster.close();
+    }
+
+    private void until(BooleanSupplier condition) {
+        assertThat(cluster.runUntil(condition, PATIENCE)).as("%s", cluster).isTrue();
+    }
+
+    private void awaitCatchUp() {
+        long commit = cluster.node(leader).view().commit();
+        cluster.startFirst(behind, 3);
+        until(() -> cluster.node(behind) != null && cluster.node(behind).view().applied() >= commit);
+    }
+
+    private void failReads(Predicate<Path> which) {
+        cluster.host(leader).disk().setFault((operation, path) -> {
+            if (operation == SimDisk.Operation.READ && path.startsWith(DiskMachines.CHECKPOINTS) && which.test(path)) {
+                throw new IOException("Input/output error");
+            }
+        });
+    }
+
+    private Path first(int host, Path directory) {
+        return directory.resolve(
+                cluster.host(host).disk().durableNames(directory).get(0));
+    }
+
+    private void rotTable(int host) {
+        Path table = first(host, first(host, DiskMachines.CHECKPOINTS).resolve(Tables.TABLES));
+        assertThat(cluster.host(host).disk().rot(table, 10, 0)).isTrue();
+        cluster.setDamaged(host, true);
+    }
+
+    @Test
+    void anUnreadableCopyIsReplacedThoughNothingCanBeCommitted() {
+        Path manifest = first(leader, DiskMachines.CHECKPOINTS).resolve(Tables.MANIFEST);
+        failReads(manifest::equals);
+        cluster.kill(other);
+
+        awaitCatchUp();
+    }
+
+    @Test
+    void aLeaderWithAnUnreadableFileInUseHandsOverAndWarnsWhileThatLasts() {
+        failReads(path -> path.toString().endsWith(".table"));
+
+        awaitCatchUp();
+
+        cluster.run(PATIENCE);
+        assertThat(cluster.member(leader).status().warnings())
+                .singleElement()
+                .asString()
+                .contains(".table failed", "Input/output error");
+        cluster.host(leader).disk().clearFault();
+        cluster.run(PATIENCE);
+        assertThat(cluster.member(leader).status().warnings()).isEmpty();
+    }
+
+    @Test
+    void aLeaderWithRotInUseStopsWhenTheFollowerHasCaughtUp() {
+        rotTable(leader);
+
+        awaitCatchUp();
+
+        assertThat(cluster.isUp(leader)).isTrue();
+        until(() -> !cluster.isUp(leader));
+        cluster.member(other).propose("put a new").join();
+    }
+
+    @Test
+    void twoOfThreeMembersWithRotGoOn() {
+        cluster.member(other).snapshot().join();
+        cluster.run(SimulatedCluster.TICK);
+        rotTable(leader);
+        rotTable(other);
+        cluster.startFirst(behind, 3);
+
+        cluster.run(PATIENCE);
+
+        assertThat(cluster.member(leader).status().warnings()).hasSize(1);
+        assertThat(cluster.member(other).status().warnings()).hasSize(1);
+        cluster.member(other).propose("put a new").join();
+    }
+}
