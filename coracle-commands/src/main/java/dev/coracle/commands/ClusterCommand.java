@@ -50,6 +50,8 @@ import picocli.CommandLine.Spec;
         },
         synopsisSubcommandLabel = "COMMAND")
 public final class ClusterCommand implements Runnable {
+    private static final int BACKUP_ATTEMPTS = 3;
+
     @Spec
     private CommandSpec spec;
 
@@ -96,10 +98,7 @@ public final class ClusterCommand implements Runnable {
         }
         Path unfinished = Files.createTempFile(folder, file.getFileName() + ".", ".tmp");
         try {
-            try (Progress out = new Progress(
-                    Files.newOutputStream(unfinished), spec.commandLine().getErr())) {
-                origin.backup(out, options);
-            }
+            fetch(unfinished, origin, options);
             try (FileChannel channel = FileChannel.open(unfinished, StandardOpenOption.WRITE)) {
                 channel.force(true);
             }
@@ -110,13 +109,31 @@ public final class ClusterCommand implements Runnable {
         }
     }
 
+    /** A member may fail in the middle. One that has met a damaged file then refuses at once, so that another is asked. */
+    private void fetch(Path file, Origin origin, ClientOptions options)
+            throws IOException, StartException, StorageException {
+        for (int attempt = 1; ; attempt++) {
+            Progress out =
+                    new Progress(Files.newOutputStream(file), spec.commandLine().getErr());
+            try (out) {
+                origin.backup(out, options);
+                return;
+            } catch (IOException e) {
+                if (!out.isIntactAndNotEmpty() || origin.directory != null || attempt == BACKUP_ATTEMPTS) {
+                    throw e;
+                }
+                Work.note(spec, "the backup begins again: " + e.getMessage());
+            }
+        }
+    }
+
     /** What a backup is made of. */
     static final class Origin {
         @Option(
                 names = "--at",
                 paramLabel = "HOST:PORT",
                 split = ",",
-                description = "Members of the running cluster, by their Raft addresses: the first that answers.")
+                description = "Members of the running cluster, by their Raft addresses: the first that delivers one.")
         private List<String> addresses = List.of();
 
         @Option(names = "--from", paramLabel = "DIR", description = "The data directory of a member that does not run.")

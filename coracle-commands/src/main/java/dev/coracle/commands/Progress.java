@@ -14,11 +14,17 @@ final class Progress extends FilterOutputStream {
 
     private final PrintWriter listener;
     private long written;
+    private boolean intact;
     private long toldNanos = System.nanoTime();
 
     Progress(OutputStream target, PrintWriter listener) {
         super(new BufferedOutputStream(target));
         this.listener = listener;
+    }
+
+    /** Tells whether something was written, and the last write has succeeded. */
+    boolean isIntactAndNotEmpty() {
+        return intact;
     }
 
     @Override
@@ -28,7 +34,9 @@ final class Progress extends FilterOutputStream {
 
     @Override
     public void write(byte[] bytes, int offset, int length) throws IOException {
+        intact = false;
         out.write(bytes, offset, length);
+        intact = true;
         written += length;
         if (System.nanoTime() - toldNanos >= PAUSE_NANOS) {
             toldNanos = System.nanoTime();

@@ -3,14 +3,19 @@ package dev.coracle.commands;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.Codec;
+import dev.coracle.DiskStateMachine;
 import dev.coracle.Inspector;
 import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
 import dev.coracle.StateMachine;
+import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileTime;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -80,6 +85,68 @@ class MountedCommandsTest {
                         .isZero();
                 awaitStatus(at, "(?s)(?!.*receives).*");
             }
+        }
+    }
+
+    /** One file that is long enough for a backup to begin before its damage shows. */
+    private static final class Catalog implements DiskStateMachine<String, Long> {
+        private Path file;
+
+        @Override
+        public void open(Path directory) throws IOException {
+            file = directory.resolve("catalog");
+            if (!Files.exists(file)) {
+                Files.write(file, new byte[3 << 20]);
+            }
+        }
+
+        @Override
+        public Long apply(String command) {
+            return 0L;
+        }
+
+        @Override
+        public void checkpoint(Path target) throws IOException {
+            Files.createLink(Files.createDirectory(target).resolve("catalog"), file);
+        }
+
+        @Override
+        public boolean neverChanges(String name) {
+            return true;
+        }
+
+        @Override
+        public void close() {}
+    }
+
+    private static RaftBuilder<String, Long, Catalog> onDisk(Path directory) {
+        return Raft.builder(new Catalog(), Codec.utf8(), Codec.int64())
+                .raftAddress("127.0.0.1:0")
+                .dataDirectory(directory)
+                .segmentBytes(1 << 20);
+    }
+
+    @Test
+    void aBackupThatMeetsDamageIsFetchedFromAnotherMember(@TempDir Path root) throws Exception {
+        try (var one = onDisk(root.resolve("one")).start();
+                var two = onDisk(root.resolve("two")).join(one.raftAddress()).start()) {
+            one.snapshot().join();
+            Path catalog = root.resolve("one/state/catalog");
+            Files.write(catalog, new byte[] {1}, StandardOpenOption.WRITE);
+            Files.setLastModifiedTime(catalog, FileTime.fromMillis(0));
+
+            String at = "--at=" + one.raftAddress() + "," + two.raftAddress();
+            int status = run("cluster", "backup", root.resolve("backup").toString(), at);
+
+            assertThat(output).contains("the backup begins again", "catalog does not match its checksum");
+            assertThat(status).isZero();
+            assertThat(run(
+                            "cluster",
+                            "restore",
+                            root.resolve("backup").toString(),
+                            "--data-dir=" + root.resolve("new")))
+                    .isZero();
+            awaitStatus(at, "(?s).*node 1: it can send no snapshot and no backup.*");
         }
     }
 
