@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads protobuf fields from bytes that nobody vouches for. A {@link Codec} calls {@link #next()} until it is 0 and
@@ -24,18 +25,25 @@ public final class ProtobufReader {
     private static final long HIGHEST_FIELD_NUMBER = (1 << 29) - 1;
 
     private final CodedInputStream in;
+
+    /** The array that is read from {@link #offset} on; null for a buffer. */
+    private final byte @Nullable [] array;
+
+    private final int offset;
     private int wireType;
 
     ProtobufReader(byte[] bytes, int offset, int length) {
-        this(CodedInputStream.newInstance(bytes, offset, length), length);
+        this(CodedInputStream.newInstance(bytes, offset, length), length, bytes, offset);
     }
 
     ProtobufReader(ByteBuffer source) {
-        this(CodedInputStream.newInstance(source), source.remaining());
+        this(CodedInputStream.newInstance(source), source.remaining(), null, 0);
     }
 
-    private ProtobufReader(CodedInputStream in, int length) {
+    private ProtobufReader(CodedInputStream in, int length, byte @Nullable [] array, int offset) {
         this.in = in;
+        this.array = array;
+        this.offset = offset;
         try {
             // So that the number of bytes that are left is known at every depth.
             in.pushLimit(length);
@@ -119,7 +127,19 @@ public final class ProtobufReader {
         }
     }
 
-    /** The same, immutable. */
+    /** The same in a heap buffer. If an array is being decoded, this is a view of it and no copy. */
+    public ByteBuffer view(String field) throws CodecException {
+        if (array == null) {
+            return ByteBuffer.wrap(bytes(field));
+        }
+        expect(WireFormat.WIRETYPE_LENGTH_DELIMITED, field);
+        int length = length(field);
+        ByteBuffer view = ByteBuffer.wrap(array).slice(offset + in.getTotalBytesRead(), length);
+        skip(length);
+        return view;
+    }
+
+    /** Bytes that are immutable. */
     public ByteString byteString(String field) throws CodecException {
         return UnsafeByteOperations.unsafeWrap(bytes(field));
     }

@@ -67,7 +67,7 @@ class HostileStreamsTest {
     private static SnapshotChunk end() {
         CRC32C checksum = new CRC32C();
         checksum.update(DATA);
-        return new SnapshotChunk(Bytes.EMPTY, true, checksum.getValue(), DATA.length);
+        return SnapshotChunk.end(DATA.length, checksum.getValue());
     }
 
     private static <T> void mutate(Mutations mutations, Codec<T> codec, T sample) {
@@ -87,7 +87,7 @@ class HostileStreamsTest {
         mutate(mutations, HandshakeCodec.INSTANCE, handshake(2));
         mutate(mutations, BATCHES, batch());
         mutate(mutations, HEADS, head());
-        mutate(mutations, SnapshotChunk.CODEC, new SnapshotChunk(Bytes.of(DATA), false, 0, 5));
+        mutate(mutations, SnapshotChunk.CODEC, SnapshotChunk.of(5, DATA));
         mutate(mutations, SnapshotChunk.CODEC, end());
         mutate(mutations, HandshakeReply.CODEC, new HandshakeReply(Verdict.refused(RefusalCode.CLUSTER, "no"), 7));
         mutate(mutations, SnapshotReply.CODEC, new SnapshotReply(new HandshakeReply(Verdict.ACCEPTED, 7), 3, 4));
@@ -112,7 +112,7 @@ class HostileStreamsTest {
                         GrpcMethods.SNAPSHOT,
                         List.of(
                                 HEADS.encode(head()),
-                                SnapshotChunk.CODEC.encode(new SnapshotChunk(Bytes.of(DATA), false, 0, 0)),
+                                SnapshotChunk.CODEC.encode(SnapshotChunk.of(0, DATA)),
                                 SnapshotChunk.CODEC.encode(end()))),
                 new Call(
                         GrpcMethods.CALL,

@@ -21,6 +21,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -102,6 +103,9 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
     /** The bytes that the event loop has yet to write. */
     private final AtomicLong queuedBytes = new AtomicLong();
 
+    /** An array that the receiver has given back from another thread. */
+    private final AtomicReference<byte @Nullable []> recycled = new AtomicReference<>();
+
     // Guarded by this.
     private byte[] buffer = {};
 
@@ -164,6 +168,11 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
         } else if (channel != null) {
             onEventLoop(channel, this::deliver);
         }
+    }
+
+    /** Takes back the array of a delivered frame. Thread-safe. */
+    void recycle(byte[] bytes) {
+        recycled.set(bytes);
     }
 
     /** Runs a task on the event loop. If the loop has terminated, so has the connection, and this returns false. */
@@ -376,7 +385,10 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
             if (headerBytes < HEADER_BYTES) {
                 return;
             }
-            if (spare.length > 0 && length() <= spare.length) {
+            byte[] returned = recycled.get() == null ? null : recycled.getAndSet(null);
+            if (returned != null && returned.length == length()) {
+                body = returned;
+            } else if (spare.length > 0 && length() <= spare.length) {
                 body = spare;
                 spare = new byte[0];
             } else {

@@ -126,6 +126,11 @@ public final class FramedServerCall extends ServerCall<byte[], Payload> implemen
         }
     }
 
+    /** Gives back the array of a message, to which nothing may refer any more. A later frame is read into it. */
+    public void recycle(byte[] message) {
+        connection.recycle(message);
+    }
+
     /** The caller's IP address: the listening address that it announced, or else the connection's source address. */
     public @Nullable InetAddress callerIp() {
         if (!(attributes.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) instanceof InetSocketAddress remote)) {

@@ -2,7 +2,6 @@ package dev.coracle.transport.grpc.internal.snapshots;
 
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
-import dev.coracle.raft.Bytes;
 import dev.coracle.raft.Message;
 import dev.coracle.raft.Snapshot;
 import dev.coracle.raft.SnapshotMetadata;
@@ -17,6 +16,7 @@ import dev.coracle.transport.grpc.internal.wire.SnapshotReply;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.concurrent.ScheduledFuture;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
@@ -170,15 +170,15 @@ final class IncomingSnapshot {
         if (chunk.end()) {
             return complete(chunk.checksum());
         }
-        Bytes data = chunk.data();
-        if (data.length() > sizeBytes - heldBytes) {
+        ByteBuffer data = chunk.data();
+        if (data.remaining() > sizeBytes - heldBytes) {
             throw damaged("more data than the announced " + sizeBytes + " bytes");
         }
         SnapshotStore.Sink open = sink;
         if (open != null) {
-            open.data().write(data.array(), 0, data.length());
-            checksum.update(data.array(), 0, data.length());
-            heldBytes += data.length();
+            open.data().write(data.array(), data.arrayOffset() + data.position(), data.remaining());
+            checksum.update(data.array(), data.arrayOffset() + data.position(), data.remaining());
+            heldBytes += data.remaining();
         }
         return false;
     }

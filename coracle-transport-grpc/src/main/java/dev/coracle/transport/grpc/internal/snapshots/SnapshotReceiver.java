@@ -5,6 +5,7 @@ import dev.coracle.node.StorageException;
 import dev.coracle.raft.Message;
 import dev.coracle.raft.MessageType;
 import dev.coracle.transport.grpc.Verdict;
+import dev.coracle.transport.grpc.internal.frames.FramedServerCall;
 import dev.coracle.transport.grpc.internal.local.GrpcSettings;
 import dev.coracle.transport.grpc.internal.local.Inbox;
 import dev.coracle.transport.grpc.internal.local.PeerAdmission;
@@ -86,6 +87,9 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
                 open(new SnapshotHead.Format(config.messageCodec()).decode(frame));
             } else {
                 append(SnapshotChunk.CODEC.decode(frame), transfer);
+                if (call instanceof FramedServerCall framed) {
+                    framed.recycle(frame);
+                }
             }
         } catch (CodecException e) {
             fail(Status.INVALID_ARGUMENT.withDescription(e.getMessage()));
@@ -147,7 +151,7 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
         if (of.append(this, chunk)) {
             watchdog.stop();
             of.deliver();
-        } else if (resources.throttle().acquire(chunk.data().length(), this::requestNextChunk)) {
+        } else if (resources.throttle().acquire(chunk.data().remaining(), this::requestNextChunk)) {
             requestNextChunk();
         }
     }

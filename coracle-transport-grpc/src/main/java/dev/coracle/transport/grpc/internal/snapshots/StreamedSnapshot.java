@@ -26,8 +26,8 @@ import io.grpc.Status;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.SocketAddress;
+import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.concurrent.ScheduledFuture;
 import java.util.function.Supplier;
 import java.util.zip.CRC32C;
@@ -218,6 +218,7 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
         private final CRC32C checksum = new CRC32C();
         private volatile Watchdog watchdog;
         private InputStream data;
+        private byte[] chunk = {};
         private long position;
 
         private @Nullable Verdict verdict;
@@ -284,8 +285,7 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
         private synchronized long seek(SnapshotReply held) throws IOException {
             long wanted = held.heldBytes() <= source.size() ? held.heldBytes() : 0;
             while (position < wanted) {
-                byte[] block = read(wanted);
-                if (block.length == 0) {
+                if (!read(wanted).hasRemaining()) {
                     break;
                 }
                 watchdog.progressed();
@@ -359,9 +359,9 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
 
         private void sendNext() throws IOException {
             long before = position;
-            byte[] chunk = read(source.size());
-            if (chunk.length > 0) {
-                call.sendMessage(Payload.of(SnapshotChunk.CODEC, SnapshotChunk.of(before, chunk)));
+            ByteBuffer piece = read(source.size());
+            if (piece.hasRemaining()) {
+                call.sendMessage(Payload.of(SnapshotChunk.CODEC, SnapshotChunk.of(before, piece)));
             } else if (position != source.size() || data.read() >= 0) {
                 cancel("the snapshot declares " + source.size() + " bytes of data, but has a different size");
             } else {
@@ -376,12 +376,16 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
         }
 
         /** Reads the next chunk, but not beyond {@code end}. The chunk is empty at the end of the data. */
-        private byte[] read(long end) throws IOException {
-            byte[] chunk = new byte[(int) Math.min(config.chunkBytes, end - position)];
-            int count = data.readNBytes(chunk, 0, chunk.length);
+        private ByteBuffer read(long end) throws IOException {
+            int length = (int) Math.min(config.chunkBytes, end - position);
+            // A frame connection has encoded a chunk when sendMessage returns. gRPC may do that later.
+            if (channel != null || chunk.length < length) {
+                chunk = new byte[length];
+            }
+            int count = data.readNBytes(chunk, 0, length);
             checksum.update(chunk, 0, count);
             position += count;
-            return count == chunk.length ? chunk : Arrays.copyOf(chunk, count);
+            return ByteBuffer.wrap(chunk, 0, count);
         }
 
         @Override

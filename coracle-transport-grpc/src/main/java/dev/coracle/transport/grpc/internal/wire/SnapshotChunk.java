@@ -1,25 +1,29 @@
 package dev.coracle.transport.grpc.internal.wire;
 
+import com.google.protobuf.UnsafeByteOperations;
 import dev.coracle.codec.Codec;
 import dev.coracle.codec.CodecException;
 import dev.coracle.codec.Presence;
 import dev.coracle.codec.ProtobufReader;
 import dev.coracle.codec.ProtobufWriter;
-import dev.coracle.raft.Bytes;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 
 /**
  * A chunk of a snapshot's data, or the end marker.
  *
+ * @param data a heap buffer, whose position stays; a decoded chunk shares it with the frame
  * @param end whether this is the end marker, which carries no data
  * @param checksum in the end marker, the CRC32C of all data
  * @param position the offset in the data: the number of bytes that the receiver has, or 0 to restart the transfer
  */
-public record SnapshotChunk(Bytes data, boolean end, long checksum, long position) {
+public record SnapshotChunk(ByteBuffer data, boolean end, long checksum, long position) {
+    private static final ByteBuffer NO_DATA = ByteBuffer.allocate(0);
+
     public static final Codec<SnapshotChunk> CODEC = new Codec<>(Presence.IMPLICIT) {
         @Override
         protected void write(SnapshotChunk chunk, ProtobufWriter out) throws IOException {
-            out.bytes(1, chunk.data);
+            out.byteString(1, UnsafeByteOperations.unsafeWrap(chunk.data));
             out.bool(2, chunk.end);
             out.uint64(3, chunk.checksum);
             out.uint64(4, chunk.position);
@@ -27,13 +31,13 @@ public record SnapshotChunk(Bytes data, boolean end, long checksum, long positio
 
         @Override
         protected SnapshotChunk read(ProtobufReader in) throws CodecException {
-            Bytes data = Bytes.EMPTY;
+            ByteBuffer data = NO_DATA;
             boolean end = false;
             long checksum = 0;
             long position = 0;
             for (int number = in.next(); number != 0; number = in.next()) {
                 switch (number) {
-                    case 1 -> data = Bytes.of(in.bytes("SnapshotChunk.data"));
+                    case 1 -> data = in.view("SnapshotChunk.data");
                     case 2 -> end = in.bool("SnapshotChunk.end");
                     case 3 -> checksum = in.uint64("SnapshotChunk.checksum");
                     case 4 -> position = in.counter("SnapshotChunk.position");
@@ -45,10 +49,14 @@ public record SnapshotChunk(Bytes data, boolean end, long checksum, long positio
     };
 
     public static SnapshotChunk of(long position, byte[] data) {
-        return new SnapshotChunk(Bytes.of(data), false, 0, position);
+        return of(position, ByteBuffer.wrap(data));
+    }
+
+    public static SnapshotChunk of(long position, ByteBuffer data) {
+        return new SnapshotChunk(data, false, 0, position);
     }
 
     public static SnapshotChunk end(long position, long checksum) {
-        return new SnapshotChunk(Bytes.EMPTY, true, checksum, position);
+        return new SnapshotChunk(NO_DATA, true, checksum, position);
     }
 }

@@ -33,6 +33,7 @@ import dev.coracle.transport.grpc.internal.wire.SnapshotReply;
 import io.grpc.Status;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -140,6 +141,17 @@ class SnapshotTransferTest {
         assertThat(SnapshotChunk.CODEC.encode(SnapshotChunk.end(7, 9))).containsExactly(0x10, 1, 0x18, 9, 0x20, 7);
         assertThat(SnapshotReply.CODEC.encode(new SnapshotReply(new HandshakeReply(Verdict.ACCEPTED, 6), 3, 4)))
                 .containsExactly(0x0a, 2, 0x18, 6, 0x10, 3, 0x18, 4);
+    }
+
+    @Test
+    void aDecodedChunkSharesItsDataWithTheFrame() throws Exception {
+        byte[] frame = {9, 9, 0x0a, 2, 7, 8, 0x20, 5};
+
+        SnapshotChunk chunk = SnapshotChunk.CODEC.decode(frame, 2, 6);
+
+        assertThat(chunk).isEqualTo(SnapshotChunk.of(5, new byte[] {7, 8}));
+        assertThat(chunk.data().array()).isSameAs(frame);
+        assertThat(SnapshotChunk.CODEC.decode(ByteBuffer.wrap(frame, 2, 6))).isEqualTo(chunk);
     }
 
     /** Whether the receiver is known to take frames, or not yet. */
