@@ -5,6 +5,7 @@ import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -18,6 +19,7 @@ final class CheckpointSink implements SnapshotStore.Sink {
 
     private final SnapshotStore.Sink snap;
     private final Checkpoints.Hold hold;
+    private final Executor worker;
     private final Manifest manifest = new Manifest();
 
     /** Set once the manifest of a checkpoint is complete. */
@@ -26,7 +28,7 @@ final class CheckpointSink implements SnapshotStore.Sink {
     /** Set during each write, and left set by one that fails: its caller may not have passed the failure on. */
     private boolean broken;
 
-    private record Receiving(FileTree temporary, FileList list, Unpacker unpacker) {}
+    private record Receiving(FileTree temporary, FileList list, Unpacker unpacker, EarlySync sync) {}
 
     private final OutputStream data = new OutputStream() {
         @Override
@@ -43,9 +45,11 @@ final class CheckpointSink implements SnapshotStore.Sink {
         }
     };
 
-    CheckpointSink(SnapshotStore.Sink snap, Checkpoints.Hold hold) {
+    /** @param worker syncs files early; what it does not get to is synced by {@link #commit} */
+    CheckpointSink(SnapshotStore.Sink snap, Checkpoints.Hold hold, Executor worker) {
         this.snap = snap;
         this.hold = hold;
+        this.worker = worker;
     }
 
     @Override
@@ -61,9 +65,15 @@ final class CheckpointSink implements SnapshotStore.Sink {
             FileTree temporary = hold.newTemporary();
             temporary.createDirectories(list);
             requireRoom(temporary, list);
-            receiving = new Receiving(temporary, list, new Unpacker(temporary, list));
+            receiving = new Receiving(
+                    temporary, list, new Unpacker(temporary, list), new EarlySync(temporary, list, worker));
         }
-        (receiving == null ? snap.data() : receiving.unpacker()).write(bytes, offset + taken, length - taken);
+        if (receiving == null) {
+            snap.data().write(bytes, offset + taken, length - taken);
+        } else {
+            receiving.unpacker().write(bytes, offset + taken, length - taken);
+            receiving.sync().advanceTo(receiving.unpacker().completeFiles());
+        }
     }
 
     private static void requireRoom(FileTree tree, FileList list) throws IOException {
@@ -87,9 +97,7 @@ final class CheckpointSink implements SnapshotStore.Sink {
         manifest.requireValidEnd();
         if (receiving != null) {
             receiving.unpacker().finish();
-            for (FileList.File file : receiving.list().files()) {
-                receiving.temporary().sync(file.name());
-            }
+            receiving.sync().finish();
             // Files that are newer than their checkpoint's directory would be read at every start.
             receiving.temporary().touch();
             hold.publish(receiving.temporary(), receiving.list());
@@ -103,6 +111,7 @@ final class CheckpointSink implements SnapshotStore.Sink {
         try (hold;
                 snap) {
             if (receiving != null) {
+                receiving.sync().cancel();
                 receiving.unpacker().close();
             }
         } catch (IOException e) {

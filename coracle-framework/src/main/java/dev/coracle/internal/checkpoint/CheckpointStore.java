@@ -29,16 +29,20 @@ public final class CheckpointStore implements SnapshotStore {
     /** Releases a checkpoint that was read, which may delete it. */
     private final Executor releaser;
 
-    private CheckpointStore(Checkpoints checkpoints, boolean whole, Executor releaser) {
+    /** Syncs received files early. It may drop its tasks. */
+    private final Executor syncer;
+
+    private CheckpointStore(Checkpoints checkpoints, boolean whole, Executor releaser, Executor syncer) {
         this.checkpoints = checkpoints;
         this.snapshots = checkpoints.snapshots();
         this.whole = whole;
         this.releaser = releaser;
+        this.syncer = syncer;
     }
 
     /** The manifests alone. */
     public static SnapshotStore forNode(Checkpoints checkpoints) {
-        return new CheckpointStore(checkpoints, false, Runnable::run);
+        return new CheckpointStore(checkpoints, false, Runnable::run, task -> {});
     }
 
     /** The manifests, for a process that has not locked the data directory and so must change nothing. */
@@ -50,22 +54,22 @@ public final class CheckpointStore implements SnapshotStore {
 
     /** Whole streams, for a member that does not run. */
     public static SnapshotStore forStreams(Checkpoints checkpoints) {
-        return forStreams(checkpoints, Runnable::run);
+        return new CheckpointStore(checkpoints, true, Runnable::run, task -> {});
     }
 
     /**
      * Whole streams, for the member that runs a machine.
      *
-     * @param worker deletes checkpoints, since a transfer may end on a thread that must not wait
+     * @param worker syncs received files, and deletes checkpoints: a transfer may end on a thread that must not wait
      */
     public static SnapshotStore forStreams(Checkpoints checkpoints, Executor worker) {
-        return new CheckpointStore(checkpoints, true, worker);
+        return new CheckpointStore(checkpoints, true, worker, worker);
     }
 
     @Override
     public Sink create(long group, SnapshotMetadata metadata) throws StorageException {
         Sink snap = snapshots.create(group, metadata);
-        return whole ? new CheckpointSink(snap, checkpoints.hold(metadata.index())) : snap;
+        return whole ? new CheckpointSink(snap, checkpoints.hold(metadata.index()), syncer) : snap;
     }
 
     /** {@inheritDoc} Checks the names and sizes of a checkpoint's files; their checksums are verified as they are read. */

@@ -66,6 +66,10 @@ final class Unpacker extends OutputStream {
         return count;
     }
 
+    int completeFiles() {
+        return done;
+    }
+
     /** Called at the end of the stream, when only empty files may be left. */
     void finish() throws IOException {
         while (done < files.size()) {

@@ -17,7 +17,7 @@ final class CheckpointBugs {
                     "a received file is not synced",
                     Invariant.SOUND_DISK_ACCEPTED,
                     "CheckpointSink.java",
-                    "receiving.temporary().sync(file.name());",
+                    "receiving.sync().finish();",
                     ""),
             bug(
                     "the parent is not synced when a checkpoint gets its name",
