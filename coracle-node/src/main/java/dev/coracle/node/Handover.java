@@ -22,6 +22,9 @@ final class Handover {
     /** Election timeouts between two rounds of offers that nobody has taken. */
     private static final int PAUSE_TIMEOUTS = 2;
 
+    /** How many times as long that pause gets, by doubling, for a leader that still serves: each offer holds up proposals. */
+    private static final int MAX_PAUSE_FACTOR = 32;
+
     private final long id;
     private final long pauseTicks;
     private final Ticks ticks;
@@ -44,6 +47,9 @@ final class Handover {
 
     private long nextOfferTick;
     private boolean offering;
+
+    /** By how much a leader that serves prolongs the current pause. */
+    private long extraPauseTicks;
 
     /** Whether the current fault was logged. */
     private boolean logged;
@@ -186,8 +192,9 @@ final class Handover {
      * If all decline, this node stays: an election would bring no better leader.
      *
      * @param fault why this node should not lead, or null
+     * @param serves whether it commits and applies entries in spite of that
      */
-    void offerLeadership(@Nullable String fault) {
+    void offerLeadership(@Nullable String fault, boolean serves) {
         if (offering && raw.status().transferee() == RawNode.NONE) {
             offering = false;
             resumeLeavingJoint();
@@ -195,17 +202,19 @@ final class Handover {
         if (fault == null || !standing.leads() || writes.diskHangs()) {
             offered.clear();
             logged = false;
+            extraPauseTicks = 0;
             return;
         }
         Status status = raw.status();
         boolean free = status.softState().role() == RoleName.LEADER && status.transferee() == RawNode.NONE;
-        if (!free || ticks.now() < nextOfferTick) {
+        if (!free || ticks.now() < nextOfferTick + (serves && offered.isEmpty() ? extraPauseTicks : 0)) {
             return;
         }
         Status.PeerProgress next = successor(status, offered);
         if (next == null) {
             offered.clear();
             nextOfferTick = ticks.now() + pauseTicks;
+            extraPauseTicks = Math.min(2 * extraPauseTicks + pauseTicks, (MAX_PAUSE_FACTOR - 1) * pauseTicks);
             return;
         }
         if (!logged) {

@@ -93,13 +93,23 @@ final class Health {
         return applierHangs() ? applierText() : null;
     }
 
-    /** Why the node should not lead any longer, or null if it can. */
+    /** Why the node cannot serve as a leader, or null if it can. */
+    @Nullable
+    String servingFault() {
+        String hanging = whatHangs();
+        return hanging == null && fullTicks > electionTicks ? DISK_FULL : hanging;
+    }
+
+    /** Why not even a new snapshot could be sent, or null. */
+    @Nullable
+    String snapshotFault() {
+        return snapshotFault.get();
+    }
+
+    /** Why the node should not lead any longer, or null. */
     @Nullable
     String fault() {
-        String hanging = whatHangs();
-        if (hanging != null) {
-            return hanging;
-        }
-        return fullTicks > electionTicks ? DISK_FULL : snapshotFault.get();
+        String serving = servingFault();
+        return serving == null ? snapshotFault() : serving;
     }
 }

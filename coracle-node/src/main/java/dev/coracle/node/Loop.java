@@ -434,7 +434,8 @@ final class Loop extends NodeAgent {
         if (fault != null && commitWatch.isStuck()) {
             handover.leaveWithoutSuccessor(fault);
         }
-        handover.offerLeadership(fault == null ? commitWatch.fault() : fault);
+        handover.offerLeadership(
+                fault == null ? commitWatch.fault() : fault, health.servingFault() == null && !commitWatch.isStuck());
         reads.dropEnded();
         unappliedAge.update(standing.leaderCommit(), standing.applied(), nowNanos);
         return due;
@@ -817,7 +818,13 @@ final class Loop extends NodeAgent {
             }
         } else if (newest.index() > 0 && (requested || snapshots.isCheckDue(nowNanos))) {
             snapshots.beginCheck();
-            handToSnapshotWriter(new SnapshotWork.Verify(newest));
+            String fault = health.snapshotFault();
+            if (fault == null) {
+                handToSnapshotWriter(new SnapshotWork.Verify(newest));
+            } else {
+                // A replacement would have the same fault.
+                endSnapshot(fault, newest);
+            }
         } else if (due) {
             endSnapshot(index == 0 ? "there is nothing in the log yet" : null, newest);
         }

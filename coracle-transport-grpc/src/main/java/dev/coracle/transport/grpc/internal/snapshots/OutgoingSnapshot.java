@@ -19,6 +19,7 @@ import org.slf4j.LoggerFactory;
  */
 public abstract class OutgoingSnapshot {
     private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
+    private static final long STORAGE_PAUSE_MILLIS = 1_000;
 
     protected final GrpcSettings config;
     protected final TransferResources resources;
@@ -113,7 +114,7 @@ public abstract class OutgoingSnapshot {
                 send(open, target);
             }
         } catch (StorageException e) {
-            end("the snapshot could not be opened: " + e.getMessage());
+            endAfterPause("the snapshot could not be opened: " + e.getMessage());
         } catch (RuntimeException e) {
             LOG.error("snapshot {} to {}: failed", index(), peer(), e);
             end("the transfer failed: " + e);
@@ -130,6 +131,12 @@ public abstract class OutgoingSnapshot {
         if (reason != null) {
             end(reason);
         }
+    }
+
+    /** Ends the transfer after a failure of storage. Without a pause, the leader would begin the next with its next heartbeat. */
+    final void endAfterPause(@Nullable String failure) {
+        pause();
+        resources.scheduler().later(() -> end(failure), STORAGE_PAUSE_MILLIS);
     }
 
     /** Ends the transfer, successfully if {@code failure} is null. Only the first call counts. */

@@ -46,8 +46,6 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
     /** The transfer fails after this many consecutive connections without progress. */
     private static final int MAX_ATTEMPTS_WITHOUT_PROGRESS = 5;
 
-    private static final long STORAGE_PAUSE_MILLIS = 1_000;
-
     /** How many chunks are sent before the thread is yielded to other transfers. */
     private static final int CHUNKS_PER_TURN = 16;
 
@@ -148,9 +146,8 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
                 cancelResumeTimer();
             }
             if (status.getCode() == Status.Code.INTERNAL) {
-                // The receiver could not store it. The leader would begin the next transfer with its next heartbeat.
-                pause();
-                resources.scheduler().later(() -> end(failure), STORAGE_PAUSE_MILLIS);
+                // The receiver could not store it.
+                endAfterPause(failure);
             } else {
                 end(failure);
             }
