@@ -24,13 +24,13 @@ class CheckpointDamageTest {
             Codec.utf8(),
             Codec.utf8(),
             builder -> builder.catchUpEntries(0).segmentBytes(8_192));
+    private final DiskMachines machines = new DiskMachines(cluster, new SplittableRandom(1));
     private int leader;
     private int behind;
     private int other;
 
     @BeforeEach
     void leaveAFollowerBehind() {
-        DiskMachines machines = new DiskMachines(cluster, new SplittableRandom(1));
         machines.stopCompactions();
         cluster.setDiskMachines(machines);
         for (int host = 0; host < 3; host++) {
@@ -136,6 +136,26 @@ class CheckpointDamageTest {
 
         assertThat(cluster.member(leader).status().warnings()).hasSize(1);
         assertThat(cluster.member(other).status().warnings()).hasSize(1);
-        cluster.member(other).propose("put a new").join();
+        int stalls = 0;
+        for (int i = 0; i < 100; i++) {
+            Duration before = cluster.time();
+            cluster.member(other).propose("put a new").join();
+            stalls += cluster.time().minus(before).toNanos() > Nemesis.TIMEOUT_NANOS / 2 ? 1 : 0;
+            cluster.run(Duration.ofNanos(Nemesis.TIMEOUT_NANOS / 2));
+        }
+        assertThat(stalls).as("offers of leadership in 50 election timeouts").isLessThan(3);
+    }
+
+    @Test
+    void failedTransfersOfAFileInUseCauseNoFurtherCheckpoints() {
+        rotTable(leader);
+        cluster.kill(other);
+        long taken = machines.counts().taken();
+
+        cluster.startFirst(behind, 3);
+        cluster.run(PATIENCE);
+
+        assertThat(cluster.member(leader).status().warnings()).hasSize(1);
+        assertThat(machines.counts().taken()).isEqualTo(taken);
     }
 }

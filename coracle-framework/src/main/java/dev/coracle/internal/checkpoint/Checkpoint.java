@@ -19,24 +19,15 @@ record Checkpoint(FileTree tree, FileList list) {
         }
     }
 
-    /**
-     * Checks that all files are there, with their sizes.
-     *
-     * @param readAll whether to verify every checksum, and not only those of files that may have been modified
-     */
-    void check(boolean readAll) throws IOException, DamagedException {
+    /** Reads all files, and checks their sizes and checksums. */
+    void verify() throws IOException, DamagedException {
         for (FileList.File file : list.files()) {
-            check(file, readAll);
+            check(file, true);
         }
     }
 
     void check(FileList.File file, boolean read) throws IOException, DamagedException {
-        String fault;
-        try {
-            fault = faultOf(file, read);
-        } catch (IOException e) {
-            throw unreadable(file, e);
-        }
+        String fault = faultOf(file, read);
         if (fault != null) {
             throw damaged(file, fault);
         }
@@ -57,14 +48,18 @@ record Checkpoint(FileTree tree, FileList list) {
             return tree.find(file.name() + BROKEN_SUFFIX) == null
                     ? "is missing"
                     : "was found damaged, and has the suffix " + BROKEN_SUFFIX
-                            + " since (without the suffix, the member" + " starts with the damage)";
+                            + " since (without the suffix, the member starts with the damage)";
         }
         if (found.size() != file.size()) {
             return "has " + found.size() + " bytes instead of " + file.size();
         }
         boolean suspect =
                 read || found.modified() >= tree.disk().attributes(tree.root()).modified();
-        return suspect && !file.equals(tree.read(file.name(), (piece, position) -> {})) ? WRONG_CHECKSUM : null;
+        try {
+            return suspect && !file.equals(tree.read(file.name(), (piece, position) -> {})) ? WRONG_CHECKSUM : null;
+        } catch (IOException e) {
+            throw unreadable(file, e);
+        }
     }
 
     IOException unreadable(FileList.File file, IOException cause) {

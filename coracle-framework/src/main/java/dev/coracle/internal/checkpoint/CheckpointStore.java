@@ -87,13 +87,16 @@ public final class CheckpointStore implements SnapshotStore {
                 snap = null;
                 return plain;
             }
-            checkpoint.check(false);
-            checkpoints.suspects().requireNone(checkpoint);
+            String known = whole ? checkpoints.suspects().lastingFault() : null;
+            if (known != null) {
+                throw new StorageException(known);
+            }
+            checkpoints.suspects().check(checkpoint);
             held = true;
             return new CheckpointSource(snap.metadata(), manifest, checkpoint, hold);
         } catch (IOException e) {
             throw new StorageException(
-                    "the snapshot at index " + id.index() + " cannot be read: " + e.getMessage()
+                    "the snapshot at index " + id.index() + ": " + e.getMessage()
                             + ". Repair the disk, or let this member join again",
                     e);
         } finally {

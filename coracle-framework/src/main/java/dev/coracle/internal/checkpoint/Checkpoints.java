@@ -158,7 +158,7 @@ public final class Checkpoints implements AutoCloseable {
         Checkpoint checkpoint = newest();
         try {
             if (checkpoint != null) {
-                checkpoint.check(true);
+                checkpoint.verify();
             }
         } catch (IOException | Checkpoint.DamagedException e) {
             Checkpoint now = newest();

@@ -21,8 +21,9 @@ final class DamageWatch {
     private final Checkpoints checkpoints;
     private final WorkingDirectory working;
     private final DiskMachine.Surroundings member;
-    private final AtomicBoolean watching = new AtomicBoolean();
-    private volatile @Nullable String fault;
+
+    /** Whether a look is queued or scheduled. */
+    private final AtomicBoolean pending = new AtomicBoolean();
 
     /** @param cause an {@link IOException} if the file cannot be read, which may pass */
     private record Finding(Checkpoint checkpoint, FileList.File file, Exception cause) {}
@@ -33,37 +34,34 @@ final class DamageWatch {
         this.member = member;
     }
 
-    /** Why the member cannot send its state, or null. Thread-safe. */
-    @Nullable
-    String fault() {
-        return fault;
-    }
-
     /** Begins to watch, unless it does already. Thread-safe. */
     void begin() {
-        if (watching.compareAndSet(false, true)) {
+        if (pending.compareAndSet(false, true)) {
             member.worker().execute(this::look);
         }
     }
 
     private void look() {
+        pending.set(false);
+        SuspectFiles suspects = checkpoints.suspects();
         Finding found = find();
         if (found == null) {
-            fault = null;
-            watching.set(false);
+            suspects.setLastingFault(null);
             return;
         }
         String text = "it can send no snapshot and no backup, because "
                 + found.cause().getMessage();
-        if (fault == null) {
+        if (suspects.lastingFault() == null) {
             LOG.error("this member leaves leadership to others: {}", text);
         }
         // Before the others are asked: of two damaged members, at least one sees the other's warning.
-        fault = text;
+        suspects.setLastingFault(text);
         if (found.cause() instanceof Checkpoint.DamagedException) {
             member.others().ifMajorityWithoutThis(() -> member.worker().execute(this::stopIfDamaged));
         }
-        member.worker().schedule(this::look, ELECTION_TIMEOUTS_PER_LOOK * member.electionNanos());
+        if (pending.compareAndSet(false, true)) {
+            member.worker().schedule(this::look, ELECTION_TIMEOUTS_PER_LOOK * member.electionNanos());
+        }
     }
 
     private @Nullable Finding find() {
@@ -85,7 +83,7 @@ final class DamageWatch {
 
     private boolean isInUse(Checkpoint checkpoint, FileList.File file) {
         try {
-            return working.shares(file.name(), checkpoint.tree().find(file.name()));
+            return working.files().test(checkpoint.tree().find(file.name()));
         } catch (IOException unknown) {
             return true;
         }

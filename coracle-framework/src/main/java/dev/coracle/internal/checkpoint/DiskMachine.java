@@ -34,7 +34,6 @@ public final class DiskMachine implements MachineSnapshots {
     private final WorkingDirectory working;
     private final Checkpoints checkpoints;
     private final Surroundings member;
-    private final DamageWatch damage;
     private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
 
     private boolean open;
@@ -68,8 +67,7 @@ public final class DiskMachine implements MachineSnapshots {
         this.working = new WorkingDirectory(disk, dataDirectory, checkpoints);
         this.checkpoints = checkpoints;
         this.member = member;
-        this.damage = new DamageWatch(checkpoints, working, member);
-        checkpoints.suspects().onFailure(damage::begin);
+        checkpoints.suspects().onFailure(new DamageWatch(checkpoints, working, member)::begin);
     }
 
     @Override
@@ -110,7 +108,7 @@ public final class DiskMachine implements MachineSnapshots {
             open();
         } catch (StorageException e) {
             // The engine may have met a damaged file, which deserves other advice.
-            checkpoint.check(true);
+            checkpoint.verify();
             throw e;
         }
         fileBytes = list.totalBytes();
@@ -146,17 +144,23 @@ public final class DiskMachine implements MachineSnapshots {
         return new StorageException(what + ": " + ApplicationCode.describe(cause) + ". " + advice, cause);
     }
 
-    /** Until the cluster requires checkpoints, they wait until it is clear that no majority is on the heap. */
     @Override
     public boolean mayPin(Version required) {
-        return required.covers(Version.CHECKPOINTS) || member.others().isMajorityKnown();
+        return required.covers(Version.CHECKPOINTS) || !member.others().awaitsMajority();
     }
 
     @Override
     public StateMachine.PinnedState pin(long index, Version required) {
-        Optional<StateMachine.PinnedState> old = required.covers(Version.CHECKPOINTS) ? Optional.empty() : forHeap();
-        if (old.isPresent()) {
-            return old.get();
+        if (!required.covers(Version.CHECKPOINTS)) {
+            Optional<StateMachine.PinnedState> old = forHeap();
+            if (old.isPresent()) {
+                return old.get();
+            }
+            // The first checkpoint ends the log from which a majority on the heap could catch up.
+            if (fileBytes == 0 && !member.others().isMajorityKnown()) {
+                return unavailable("too few voters have answered to know that they can read a checkpoint, and this"
+                        + " DiskStateMachine does not implement snapshot. Start the other members");
+            }
         }
         PinnedCheckpoint checkpoint =
                 new PinnedCheckpoint(checkpoints, index, working, member.stop(), size -> fileBytes = size);
@@ -179,11 +183,14 @@ public final class DiskMachine implements MachineSnapshots {
         if (snapshot.isPresent() || onHeap.isEmpty()) {
             return snapshot;
         }
-        return Optional.of(out -> {
-            throw new IOException(Ids.nameOf(onHeap.getAsLong()) + " has its state machine on the heap, and this"
-                    + " DiskStateMachine does not implement snapshot. Implement it, or move that member to the disk;"
-                    + " until then the log keeps all commands");
-        });
+        return Optional.of(unavailable(Ids.nameOf(onHeap.getAsLong()) + " has its state machine on the heap, and this"
+                + " DiskStateMachine does not implement snapshot. Implement it, or move that member to the disk"));
+    }
+
+    private static StateMachine.PinnedState unavailable(String reason) {
+        return out -> {
+            throw new UnavailableException(reason);
+        };
     }
 
     private Optional<StateMachine.PinnedState> snapshot() {
@@ -210,7 +217,7 @@ public final class DiskMachine implements MachineSnapshots {
 
     @Override
     public @Nullable String fault() {
-        return damage.fault();
+        return checkpoints.suspects().lastingFault();
     }
 
     @Override

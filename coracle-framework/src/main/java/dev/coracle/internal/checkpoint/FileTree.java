@@ -7,6 +7,8 @@ import java.nio.ByteBuffer;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.zip.CRC32C;
@@ -56,6 +58,24 @@ public record FileTree(Disk disk, Path root) {
             }
         }
         return files;
+    }
+
+    /** Adds the identities of all files, also while others create and delete some. */
+    void collectIdentities(Set<Object> identities) throws IOException {
+        List<String> names;
+        try {
+            names = disk.list(root);
+        } catch (NoSuchFileException deleted) {
+            return;
+        }
+        for (String name : names) {
+            Disk.Attributes found = find(name);
+            if (found != null && found.kind() == Disk.Attributes.Kind.DIRECTORY) {
+                child(name).collectIdentities(identities);
+            } else if (found != null && found.identity() != null) {
+                identities.add(found.identity());
+            }
+        }
     }
 
     void createDirectories(FileList list) throws IOException {

@@ -7,6 +7,9 @@ public interface OtherMembers {
     /** Tells whether it is known of a majority of the voters where they keep their state. */
     boolean isMajorityKnown();
 
+    /** Tells whether that is not known yet, but worth waiting for. Ends after a few election timeouts. One thread asks. */
+    boolean awaitsMajority();
+
     /** A member that is known to keep its state on the heap. */
     OptionalLong anyOnHeap();
 

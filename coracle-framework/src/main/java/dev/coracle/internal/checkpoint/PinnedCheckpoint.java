@@ -10,14 +10,15 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -77,12 +78,12 @@ final class PinnedCheckpoint implements MachineSnapshots.PinnedFiles {
 
     /** Leaves a file shared only if the machine has linked it and also says that it never changes. Returns the others. */
     private Set<String> separateCopies(FileTree tree, DiskStateMachine<?, ?> machine) throws IOException {
-        Set<String> copies = new HashSet<>(Set.of(CopyList.NAME));
-        List<String> listed = new ArrayList<>();
+        Set<String> copies = new TreeSet<>();
+        Predicate<Disk.@Nullable Attributes> inUse = working.files();
         long unlinkedBytes = 0;
         for (Map.Entry<String, Disk.Attributes> file : tree.files().entrySet()) {
             String name = file.getKey();
-            boolean linked = working.shares(name, file.getValue());
+            boolean linked = inUse.test(file.getValue());
             boolean neverChanges = machine.neverChanges(name);
             if (linked && neverChanges) {
                 continue;
@@ -95,16 +96,13 @@ final class PinnedCheckpoint implements MachineSnapshots.PinnedFiles {
                 if (unlinkedBytes > NEGLIGIBLE_BYTES) {
                     working.warnOfCopies("neverChanges is false for " + name);
                 }
-            } else if (neverChanges) {
-                if (!working.has(name)) {
-                    // It was a link, and the engine has just deleted its own name.
-                    continue;
-                }
+            } else if (neverChanges && working.has(name)) {
+                // Without that name, it may have been a link that the engine has just deleted.
                 working.warnOfCopies("the checkpoint has a copy of " + name);
             }
-            listed.add(name);
         }
-        CopyList.write(tree, listed);
+        CopyList.write(tree, copies);
+        copies.add(CopyList.NAME);
         return copies;
     }
 
@@ -135,10 +133,11 @@ final class PinnedCheckpoint implements MachineSnapshots.PinnedFiles {
         Map<String, FileList.File> unchanged = new HashMap<>();
         Checkpoint previous = checkpoints.newest();
         if (previous != null) {
+            Predicate<Disk.@Nullable Attributes> inUse = working.files();
             for (FileList.File file : previous.list().files()) {
                 Disk.Attributes found = previous.tree().find(file.name());
                 boolean shared = next.tree().has(file.name(), found);
-                if ((shared || working.shares(file.name(), found)) && previous.faultOf(file, false) != null) {
+                if ((shared || inUse.test(found)) && previous.faultOf(file, false) != null) {
                     StorageException reason = modified(previous.tree(), file.name());
                     if (shared) {
                         throw stopNow(reason);

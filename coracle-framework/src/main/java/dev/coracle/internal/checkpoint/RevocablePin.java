@@ -1,6 +1,7 @@
 package dev.coracle.internal.checkpoint;
 
 import dev.coracle.StateMachine;
+import dev.coracle.internal.state.MachineSnapshots;
 import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -37,7 +38,8 @@ final class RevocablePin implements StateMachine.PinnedState {
 
     private void requireValid() throws IOException {
         if (revoked) {
-            throw new IOException("the state machine was closed, for a stop or for a leader's snapshot");
+            throw new MachineSnapshots.UnavailableException(
+                    "the state machine was closed, for a stop or for a leader's snapshot");
         }
     }
 

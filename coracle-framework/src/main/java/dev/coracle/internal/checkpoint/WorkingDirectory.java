@@ -7,6 +7,7 @@ import dev.coracle.node.StorageException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -42,9 +43,11 @@ final class WorkingDirectory {
         return tree.find(name) != null;
     }
 
-    /** Tells whether a checkpoint's file is a link to the file of that name here. */
-    boolean shares(String name, Disk.@Nullable Attributes file) throws IOException {
-        return tree.has(name, file);
+    /** Tells whether a file is one of those that are here now, under whatever name. */
+    Predicate<Disk.@Nullable Attributes> files() throws IOException {
+        Set<Object> identities = new HashSet<>();
+        tree.collectIdentities(identities);
+        return file -> file != null && file.identity() != null && identities.contains(file.identity());
     }
 
     /** Creates the directory, or deletes what is in it. */

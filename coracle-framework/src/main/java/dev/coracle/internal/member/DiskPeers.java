@@ -10,13 +10,43 @@ import dev.coracle.internal.version.MemberVersions;
 import dev.coracle.node.NodeView;
 import dev.coracle.node.RaftNode;
 import dev.coracle.raft.ConfState;
+import dev.coracle.raft.RawNode;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
 
 /** Answers the questions of a machine on disk from the members' versions and reports, which are assembled after it. */
-record DiskPeers(NodeSlot node, Supplier<MemberVersions> versions, Supplier<ReportCollector> reports, Timing timing)
-        implements OtherMembers {
+final class DiskPeers implements OtherMembers {
+    /** Longer than the pause between two rounds of asking for versions. */
+    private static final int WAIT_ELECTION_TIMEOUTS = 4;
+
+    private final NodeSlot node;
+    private final Supplier<MemberVersions> versions;
+    private final Supplier<ReportCollector> reports;
+    private final Timing timing;
+
+    /** Whether {@link #awaitsMajority} has found a leader and no majority, and since when. */
+    private boolean waiting;
+
+    private long waitingSinceNanos;
+
+    DiskPeers(NodeSlot node, Supplier<MemberVersions> versions, Supplier<ReportCollector> reports, Timing timing) {
+        this.node = node;
+        this.versions = versions;
+        this.reports = reports;
+        this.timing = timing;
+    }
+
+    /** If there is a leader, a majority runs. */
+    @Override
+    public boolean awaitsMajority() {
+        if (!waiting) {
+            waitingSinceNanos = timing.nanoTime();
+        }
+        waiting = node.leader() != RawNode.NONE && !isMajorityKnown();
+        return waiting && timing.nanoTime() - waitingSinceNanos < WAIT_ELECTION_TIMEOUTS * timing.electionNanos();
+    }
+
     @Override
     public boolean isMajorityKnown() {
         return versions.get().isMajorityKnown();

@@ -18,6 +18,15 @@ public interface MachineSnapshots {
         long copiedBytes();
     }
 
+    /** A pinned state cannot be written, for a reason that the member gives and that is no exception of the machine. */
+    final class UnavailableException extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        public UnavailableException(String reason) {
+            super(reason);
+        }
+    }
+
     /** For a machine that writes its whole state to a stream. */
     static MachineSnapshots ofStreams(StateMachine<?, ?> machine) {
         return new MachineSnapshots() {

@@ -7,6 +7,7 @@ import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.settings.Timing;
 import dev.coracle.internal.state.CommandTracker;
+import dev.coracle.internal.state.MachineSnapshots;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.state.PinPermit;
 import java.util.ConcurrentModificationException;
@@ -195,7 +196,12 @@ public final class LocalDigest {
                 ApplicationCode.run(Runnable::run, step);
                 return true;
             } catch (ApplicationCode.FailedException e) {
-                if (!isCancelled()) {
+                if (isCancelled()) {
+                    return false;
+                }
+                if (e.thrown().getCause() instanceof MachineSnapshots.UnavailableException unavailable) {
+                    progress = DigestReply.failed(String.valueOf(unavailable.getMessage()));
+                } else {
                     e.log(action + " a snapshot for a verification failed");
                     String hint =
                             e.thrown() instanceof ConcurrentModificationException ? ", so its state is not pinned" : "";

@@ -356,6 +356,47 @@ class DiskMachineTest {
         assertThat(lines(start("a", new FileJournal()))).containsExactly("one", "two");
     }
 
+    /** Puts a file into a checkpoint. */
+    private interface Saving {
+        void save(Path file, Path saved) throws IOException;
+    }
+
+    /** The file {@code name} of the working directory is modified in each of three runs. */
+    private void assertCheckpointSurvives(String name, boolean neverChanges, Saving saving) throws Exception {
+        for (int run = 0; run < 3; run++) {
+            try (var raft = start("a", new FileJournal() {
+                @Override
+                public void checkpoint(Path target) throws IOException {
+                    super.checkpoint(target);
+                    saving.save(directory.resolve(name), target.resolve("saved"));
+                }
+
+                @Override
+                public boolean neverChanges(String file) {
+                    return neverChanges || super.neverChanges(file);
+                }
+            })) {
+                if (run == 0) {
+                    raft.propose("one").join();
+                    raft.snapshot().join();
+                }
+                Files.writeString(root.resolve("a/state").resolve(name), "modified " + run);
+                assertThat(lines(raft)).containsExactly("one");
+            }
+        }
+    }
+
+    @Test
+    void aFileThatOnlyTheCheckpointHasIsNotLinkedAtAStart() throws Exception {
+        assertCheckpointSurvives("saved", true, (file, saved) -> Files.writeString(saved, "first"));
+    }
+
+    @Test
+    void aLinkUnderAnotherNameIsReplacedByACopy() throws Exception {
+        assertCheckpointSurvives(
+                "log", false, (file, saved) -> Files.createLink(saved, Files.writeString(file, "first")));
+    }
+
     @Test
     void aModifiedFileThatIsNoLongerLinkedLeavesASoundCheckpoint() throws Exception {
         FileJournal machine = new FileJournal() {
@@ -506,6 +547,7 @@ class DiskMachineTest {
         b.close();
         var alone = builder("a", new FileJournal()).snapshotEntries(1).start();
         started.add(alone);
+        assertThatThrownBy(() -> alone.snapshot().join()).hasMessageContaining("too few voters have answered");
         var last = start("b", new Journal());
         alone.propose("three").join();
         assertThat(root.resolve("a/checkpoints")).doesNotExist();
