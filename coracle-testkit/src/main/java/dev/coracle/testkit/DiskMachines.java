@@ -146,7 +146,8 @@ final class DiskMachines {
      * unnoticed. Then the leader must take checkpoints, and nobody may keep a second one.
      */
     void settle(Stage stage, Availability.Writer writer) {
-        long untilNanos = cluster.time().plus(Simulation.CALM).toNanos();
+        // An abandoned backup holds its checkpoint for a minute.
+        long untilNanos = cluster.time().plus(Simulation.CALM).plusMinutes(1).toNanos();
         startsOnHeap = false;
         for (int host = 0; host < cluster.hosts(); host++) {
             if (runsOnHeap(host) || !stage.operator().hasSoundDisk(host)) {

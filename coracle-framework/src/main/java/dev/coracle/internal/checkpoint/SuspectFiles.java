@@ -7,8 +7,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files at which a stream or a check has failed. A snapshot that lists one opens only if the file now proves sound. So the node takes
- * a new checkpoint, and transfers and backups fail before their first byte. Thread-safe.
+ * The files at which a stream or a check has failed. A snapshot that lists one opens only if the file now proves sound. So the
+ * node takes a new checkpoint, and transfers and backups fail before their first byte. Thread-safe.
  */
 final class SuspectFiles {
     private final Set<FileList.File> files = ConcurrentHashMap.newKeySet();
