@@ -45,6 +45,8 @@ import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Members whose machines are on disk, over real files and the loopback. */
 class DiskMachineTest {
@@ -591,10 +593,11 @@ class DiskMachineTest {
         assertThatThrownBy(builder("b", shared)::start).hasMessageContaining("that member still runs");
     }
 
-    /** The archive has a data directory and a backup, as the first version with checkpoints wrote them. */
-    @Test
-    void theFirstCheckpointsAreStillRead() throws Exception {
-        try (ZipInputStream zip = new ZipInputStream(getClass().getResourceAsStream("head-3.zip"))) {
+    /** Each archive has a data directory and a backup, as the first version with that format wrote them. */
+    @ParameterizedTest
+    @ValueSource(strings = {"head-3.zip", "copy-list.zip"})
+    void theFirstCheckpointsAreStillRead(String archive) throws Exception {
+        try (ZipInputStream zip = new ZipInputStream(getClass().getResourceAsStream(archive))) {
             for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
                 Path file = root.resolve(entry.getName());
                 Files.createDirectories(file.getParent());
