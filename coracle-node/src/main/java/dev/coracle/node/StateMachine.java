@@ -75,8 +75,9 @@ public interface StateMachine {
     }
 
     /**
-     * Why not even a new snapshot could be sent, or null. Meanwhile the node warns with this text, and leaves leadership to
-     * others if it can. Asked by the loop's thread, so it must be thread-safe and must not block.
+     * Why not even a new snapshot could be sent, or null. Meanwhile the node warns with this text, leaves leadership to others
+     * if it can, and does not replace its newest snapshot after a failed transfer; a request that would reuse that one fails.
+     * Asked by the loop's thread, so it must be thread-safe and must not block.
      */
     default @Nullable String snapshotFault() {
         return null;
