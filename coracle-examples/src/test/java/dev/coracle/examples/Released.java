@@ -27,6 +27,11 @@ public final class Released {
         }
     }
 
+    /** Whether the members of a version state their level and compare their states. The first two releases do neither. */
+    public static boolean hasLevels(Path version) {
+        return !version.endsWith("7b47f5f") && !version.endsWith("50d68251");
+    }
+
     /** Unpacks the directories {@code name} of a version to a folder and returns the text of what they must contain. */
     public static Map<String, String> unpack(Path version, String name, Path folder) throws Exception {
         String archive = version.resolve(name + ".tar.gz").toString();

@@ -89,7 +89,10 @@ class ReleasedMemberTest {
         try (Raft<Long, Long, Sum> second =
                 builder(folder.resolve("2")).join(addressOf(founder)).start()) {
             assertThat(second.verify(Duration.ofMinutes(1)).join().problems())
-                    .containsExactly("node 1 cannot be compared: it runs an older version of Coracle");
+                    .isEqualTo(
+                            Released.hasLevels(version)
+                                    ? List.of()
+                                    : List.of("node 1 cannot be compared: it runs an older version of Coracle"));
             second.transferLeadership(second.id()).join();
             try (Raft<Long, Long, Sum> third =
                     builder(folder.resolve("3")).join(second.raftAddress()).start()) {

@@ -180,9 +180,10 @@ class MemstoreUpgradeTest {
         assertThat(toggleOld(1)).isEqualTo("done");
         var second = versioned(2).join(addresses.get(0)).start();
         upgraded.put(2, second);
-        assertRefused(second, "the leader, node 1");
+        boolean hasLevels = Released.hasLevels(version);
+        assertRefused(second, hasLevels ? "node 1 has application version 0" : "the leader, node 1");
         Await.until("the new member leads", () -> succeeds(second.transferLeadership(2)));
-        assertRefused(second, "node 1 has Coracle level");
+        assertRefused(second, hasLevels ? "node 1 has application version 0" : "node 1 has Coracle level");
 
         assertThat(toggleOld(1)).isEqualTo("done");
         versioned(1).start().close();
@@ -193,7 +194,7 @@ class MemstoreUpgradeTest {
 
         assertThat(toggleOld(3)).contains("the cluster requires application version 1");
         upgraded.remove(1).close();
-        assertThat(toggleOld(1)).contains("has format 2");
+        assertThat(toggleOld(1)).contains(hasLevels ? "is too old for" : "has format 2");
     }
 
     private String toggleOld(int id) throws IOException {
