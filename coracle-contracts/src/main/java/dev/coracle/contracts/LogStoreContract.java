@@ -51,6 +51,11 @@ public abstract class LogStoreContract {
     /** Tells whether it holds several groups; otherwise it must refuse all but {@link #GROUP}. */
     protected abstract boolean holdsSeveralGroups();
 
+    /** Tells whether it implements {@link LogStore#retainedTerms}, which is optional. */
+    protected boolean retainsEntries() {
+        return false;
+    }
+
     /** For the implementations' tests. */
     protected LogStoreContract() {}
 
@@ -373,6 +378,55 @@ public abstract class LogStoreContract {
             assertThat(store.read(GROUP, 7, 11, 1 << 20)).isEmpty();
             assertThat(store.read(GROUP, 4, 11, 1 << 20)).isEqualTo(entries(2, 4, 4, 100));
         }
+    }
+
+    private List<Entry> retained() throws StorageException {
+        try (LogStore store = open()) {
+            return Recovered.retained(store, GROUP, store.recover(GROUP));
+        }
+    }
+
+    @Test
+    void entriesBeforeTheSnapshotThatAreNotReleasedAreOfferedAfterOpeningAgain() throws IOException, StorageException {
+        save(snapshot(40, 2));
+        List<Entry> log = new ArrayList<>(entries(1, 1, 33, 5_000));
+        log.addAll(entries(2, 34, 45, 5_000));
+        try (LogStore store = openAndRecover()) {
+            for (Entry entry : entries(1, 1, 37, 5_000)) {
+                store.append(GROUP, state(1, 1, 0), List.of(entry));
+                store.sync();
+            }
+            store.append(GROUP, state(2, 0, 40), log.subList(33, 45));
+            store.appendSnapshot(GROUP, snapshot(40, 2));
+            store.sync();
+            store.release(GROUP, 30);
+            clean(store);
+        }
+
+        List<Entry> retained = retained();
+        assertThat(retained).hasSizeGreaterThanOrEqualTo(retainsEntries() ? 10 : 0);
+        assertThat(retained).isEqualTo(log.subList(40 - retained.size(), 40));
+    }
+
+    @Test
+    void entriesThatAReceivedSnapshotReplacedAreNotOffered() throws IOException, StorageException {
+        save(snapshot(8, 2));
+        save(snapshot(12, 2));
+        try (LogStore store = openAndRecover()) {
+            store.append(GROUP, state(1, 1, 2), entries(1, 1, 10, 10));
+            store.appendSnapshot(GROUP, snapshot(8, 2));
+            store.append(GROUP, state(2, 0, 8), List.of());
+            store.sync();
+        }
+        assertThat(retained()).isEmpty();
+
+        try (LogStore store = openAndRecover()) {
+            store.append(GROUP, state(2, 0, 12), entries(2, 9, 14, 10));
+            store.appendSnapshot(GROUP, snapshot(12, 2));
+            store.sync();
+        }
+        List<Entry> retained = retained();
+        assertThat(retained).isEqualTo(entries(2, retainsEntries() ? 9 : 13 - retained.size(), 12, 10));
     }
 
     @Test

@@ -2,6 +2,7 @@ package dev.coracle.contracts;
 
 import dev.coracle.node.LogStore;
 import dev.coracle.node.StorageException;
+import dev.coracle.node.TermIndex;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryId;
 import dev.coracle.raft.HardState;
@@ -24,29 +25,57 @@ public record Recovered(HardState hardState, SnapshotMetadata snapshot, List<Ent
 
     /** Reads the entries of a group that was recovered. */
     public static Recovered read(LogStore store, long group, LogStore.Recovered found) throws StorageException {
-        List<Entry> entries = new ArrayList<>();
+        List<Entry> entries = entries(store, group, found.snapshot().index() + 1, found.lastIndex());
         List<EntryId> terms = new ArrayList<>(List.of(found.snapshot().id()));
-        long next = found.snapshot().index() + 1;
-        while (next <= found.lastIndex()) {
-            // In pages of some entries, so that reading on is part of every test.
-            List<Entry> page = store.read(group, next, found.lastIndex() + 1, 500);
-            for (Entry entry : page) {
-                if (entry.index() != next) {
-                    throw new AssertionError("entry " + entry.index() + " read instead of " + next);
-                }
-                if (entry.term() != terms.get(terms.size() - 1).term()) {
-                    terms.add(entry.id());
-                }
-                next++;
+        for (Entry entry : entries) {
+            if (entry.term() != terms.get(terms.size() - 1).term()) {
+                terms.add(entry.id());
             }
-            if (page.isEmpty()) {
-                throw new AssertionError("entry " + next + " of " + found.lastIndex() + " is not there");
-            }
-            entries.addAll(page);
         }
         if (!terms.equals(found.terms())) {
             throw new AssertionError("terms " + found.terms() + ", and those of the entries are " + terms);
         }
+        retained(store, group, found);
         return new Recovered(found.hardState(), found.snapshot(), List.copyOf(entries));
+    }
+
+    /** Reads the entries up to the snapshot that a store offers, and checks them against its terms and the snapshot. */
+    static List<Entry> retained(LogStore store, long group, LogStore.Recovered found) throws StorageException {
+        List<EntryId> offered = store.retainedTerms(group);
+        EntryId snapshot = found.snapshot().id();
+        if (offered.isEmpty() || offered.get(0).index() >= snapshot.index()) {
+            return List.of();
+        }
+        TermIndex terms = TermIndex.of(offered, found.lastIndex());
+        if (!terms.holds(snapshot) || !terms.listBehind(snapshot).equals(found.terms())) {
+            throw new AssertionError("the retained terms " + offered + " do not lead to " + found.terms());
+        }
+        List<Entry> entries = entries(store, group, terms.baseIndex() + 1, snapshot.index());
+        for (Entry entry : entries) {
+            if (!terms.holds(entry.id())) {
+                throw new AssertionError("entry " + entry.id() + " contradicts the retained terms " + offered);
+            }
+        }
+        return entries;
+    }
+
+    private static List<Entry> entries(LogStore store, long group, long first, long last) throws StorageException {
+        List<Entry> entries = new ArrayList<>();
+        long next = first;
+        while (next <= last) {
+            // In pages of some entries, so that reading on is part of every test.
+            List<Entry> page = store.read(group, next, last + 1, 500);
+            for (Entry entry : page) {
+                if (entry.index() != next) {
+                    throw new AssertionError("entry " + entry.index() + " read instead of " + next);
+                }
+                next++;
+            }
+            if (page.isEmpty()) {
+                throw new AssertionError("entry " + next + " of " + last + " is not there");
+            }
+            entries.addAll(page);
+        }
+        return entries;
     }
 }

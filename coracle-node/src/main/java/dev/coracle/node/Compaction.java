@@ -30,7 +30,7 @@ final class Compaction {
     private long checkedAtTick;
     private long checkedLastIndex;
 
-    /** The size of the last snapshot that was taken here. No entry precedes one that was recovered or received. */
+    /** The size of the last snapshot that was taken here. Only such a snapshot starts a compaction. */
     private long stateBytes;
 
     Compaction(NodeConfig config, RawNode raw, StoredLog log, LogStore store, Ticks ticks, Loop.Channels channels) {
@@ -42,6 +42,16 @@ final class Compaction {
         this.releasable = channels.releasable();
         this.wakeStorage = channels.wakeStorage();
         this.receivers = new SnapshotReceivers(config, ticks);
+        log.includeRetained();
+        // The store may have more than was kept before the restart, since it deletes whole files.
+        log.compact(firstForCatchUp() - 1);
+    }
+
+    /** The first entry that is kept for followers that are a little behind. */
+    private long firstForCatchUp() {
+        long end = log.snapshotMetadata().index() + 1;
+        long low = Math.max(log.firstIndex(), end - config.catchUpEntries);
+        return low >= end ? low : store.lowestWithin(config.group, low, end, config.snapshotBytes);
     }
 
     /** Notes that the log has a newer snapshot, and its size. */
@@ -72,8 +82,7 @@ final class Compaction {
             return;
         }
         long end = log.snapshotMetadata().index() + 1;
-        long low = Math.max(log.firstIndex(), end - config.catchUpEntries);
-        long first = low >= end ? low : store.lowestWithin(config.group, low, end, config.snapshotBytes);
+        long first = firstForCatchUp();
         Status status = raw.status();
         // Reaching the last snapshot is not enough: the next one may be about to leave the receiver behind again.
         receivers.update(status, advanced ? first : Long.MAX_VALUE);

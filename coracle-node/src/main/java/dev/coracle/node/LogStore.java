@@ -30,6 +30,20 @@ public interface LogStore extends AutoCloseable {
     Recovered recover(long group);
 
     /**
+     * The terms of the whole recovered log, including the entries up to the snapshot that can still be {@linkplain #read
+     * read}: the id of the entry before the first readable one, then that of the first entry of each later term. A leader
+     * sends those entries to a member that lacks little, in place of the snapshot. They must lead to the snapshot without a
+     * gap, so nothing that a received snapshot has replaced is among them.
+     *
+     * <p>Called after {@link #recover}, before the group's first append.
+     *
+     * @return empty by default, which offers no entries before the snapshot
+     */
+    default List<EntryId> retainedTerms(long group) {
+        return List.of();
+    }
+
+    /**
      * Reads entries of [low, high) that were synced: as many as fit into {@code maxSize} bytes by
      * {@link Entry#encodedSize}, but at least one; none if they are released or replaced meanwhile. Any thread may call,
      * also while another one appends.

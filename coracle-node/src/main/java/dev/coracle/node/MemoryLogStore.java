@@ -2,6 +2,7 @@ package dev.coracle.node;
 
 import dev.coracle.raft.Check;
 import dev.coracle.raft.Entry;
+import dev.coracle.raft.EntryId;
 import dev.coracle.raft.HardState;
 import dev.coracle.raft.MemoryStorage;
 import dev.coracle.raft.Snapshot;
@@ -125,6 +126,11 @@ public final class MemoryLogStore implements LogStore {
                 terms.baseIndex(),
                 newest.index());
         return new Recovered(log.state, newest, terms.listBehind(newest.id()), terms.lastIndex());
+    }
+
+    @Override
+    public synchronized List<EntryId> retainedTerms(long group) {
+        return log(group).history.terms.toList();
     }
 
     @Override

@@ -3,6 +3,7 @@ package dev.coracle.node;
 import dev.coracle.raft.Check;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryFetch;
+import dev.coracle.raft.EntryId;
 import dev.coracle.raft.HardState;
 import dev.coracle.raft.MemoryStorage;
 import dev.coracle.raft.RawNode;
@@ -102,6 +103,22 @@ final class StoredLog implements Storage {
 
     SnapshotMetadata snapshotMetadata() {
         return snapshot;
+    }
+
+    /**
+     * Lets the log begin with the entries before the recovered snapshot that the store still has. Called once, after the
+     * core is built: that takes all before the first index for applied, and the rest for not applied.
+     */
+    void includeRetained() {
+        List<EntryId> retained = store.retainedTerms(config.group);
+        if (retained.isEmpty() || retained.get(0).index() >= snapshot.index()) {
+            return;
+        }
+        terms = TermIndex.of(retained, lastIndex());
+        Check.that(terms.holds(snapshot.id()), "the retained entries do not lead to snapshot %d", snapshot.index());
+        // A new member gets the snapshot. Operators rely on that to be rid of a command that cannot be applied any
+        // more.
+        terms.compact(1);
     }
 
     // ---- what the loop tells

@@ -5,6 +5,7 @@ import dev.coracle.node.LogStore;
 import dev.coracle.node.MemoryLogStore;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.Entry;
+import dev.coracle.raft.EntryId;
 import dev.coracle.raft.HardState;
 import dev.coracle.raft.SnapshotMetadata;
 import java.util.ArrayList;
@@ -100,6 +101,11 @@ public final class SimLogStore implements LogStore, SimStorage {
     @Override
     public Recovered recover(long group) {
         return durable.recover(group);
+    }
+
+    @Override
+    public List<EntryId> retainedTerms(long group) {
+        return durable.retainedTerms(group);
     }
 
     @Override

@@ -35,6 +35,11 @@ class MemoryLogStoreTest extends LogStoreContract {
     }
 
     @Override
+    protected boolean retainsEntries() {
+        return true;
+    }
+
+    @Override
     protected boolean holdsSeveralGroups() {
         return true;
     }

@@ -121,12 +121,31 @@ class RetentionTest {
             return cluster.clock().nanoTime() + 100 * TICK;
         }
 
-        /** How many entries the leader has before its snapshot. */
-        long kept() {
+        NodeStatus status() {
             Answer<NodeStatus> answer = new Answer<>();
             cluster.node(cluster.leader()).status(deadline(), answer);
             cluster.runUntil(answer::hasEnded, 100 * TICK);
-            return answer.result().snapshot().index() + 1 - answer.result().firstIndex();
+            return answer.result();
+        }
+
+        /** How many entries the leader has before its snapshot. */
+        long kept() {
+            NodeStatus status = status();
+            return status.snapshot().index() + 1 - status.firstIndex();
+        }
+
+        /** Restarts the members that run, each after a snapshot at the end of its log. */
+        void restartAfterSnapshots() {
+            List<Long> running =
+                    cluster.ids().stream().filter(cluster::isRunning).toList();
+            for (long id : running) {
+                Answer<SnapshotMetadata> answer = new Answer<>();
+                cluster.node(id).snapshot(deadline(), answer);
+                assertThat(cluster.runUntil(answer::isDone, 100 * TICK)).isTrue();
+            }
+            running.forEach(cluster::crash);
+            running.forEach(cluster::restart);
+            awaitLeader();
         }
 
         /** Lets the member come back so late that it needs a snapshot, which travels for a number of ticks. */
@@ -142,6 +161,33 @@ class RetentionTest {
                     .as("caught up")
                     .isTrue();
             return ((Files) cluster.stateMachine(away)).restores;
+        }
+    }
+
+    @Test
+    void afterARestartAMemberThatLacksLittleNeedsNoTransfer() {
+        for (boolean checkpoints : new boolean[] {false, true}) {
+            Run run = new Run(config -> config.checkpoints(checkpoints));
+            run.write(SNAPSHOT_ENTRIES / 2);
+            run.restartAfterSnapshots();
+            run.cluster.restart(run.away);
+            run.write(2);
+            assertThat(run.restoresUntilCaughtUp()).isZero();
+        }
+    }
+
+    @Test
+    void aRestartKeepsNoMoreThanTheLimitsAllowAndNeverTheFirstEntry() {
+        Run young = new Run(UnaryOperator.identity());
+        young.restartAfterSnapshots();
+        assertThat(young.status().firstIndex()).isEqualTo(2);
+
+        for (int limit : new int[] {2, 1_000}) {
+            Run run = new Run(config -> config.checkpoints(true).catchUpEntries(limit));
+            run.write(STATE_ENTRIES / 2);
+            run.restartAfterSnapshots();
+            int expected = Math.min(limit, SNAPSHOT_ENTRIES);
+            assertThat(run.kept()).isBetween(expected - 1L, (long) expected);
         }
     }
 

@@ -26,6 +26,11 @@ class SimLogStoreTest extends LogStoreContract {
     }
 
     @Override
+    protected boolean retainsEntries() {
+        return true;
+    }
+
+    @Override
     protected boolean holdsSeveralGroups() {
         return true;
     }

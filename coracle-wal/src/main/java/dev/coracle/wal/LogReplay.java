@@ -185,6 +185,16 @@ final class LogReplay {
         return endsInterrupted;
     }
 
+    /** The terms of the log from the first index whose term is known. */
+    List<EntryId> knownTerms() {
+        long base = log.baseIndex();
+        if (base == 0 || log.afterSnapshot) {
+            return log.terms.toList();
+        }
+        // The entry at the base was in a segment that is deleted.
+        return base == log.lastIndex() ? List.of() : log.terms.listBehind(new EntryId(log.term(base + 1), base + 1));
+    }
+
     /** Where the entries of the log stand. */
     EntryIndex places() {
         return log.places;

@@ -76,6 +76,7 @@ public final class WalLogStore implements LogStore {
     private final Housekeeping housekeeping;
     private final RecordWriter writer;
     private final EntryIndex places;
+    private final List<EntryId> retainedTerms;
 
     /** The segments that may be needed, oldest first. */
     private final ArrayDeque<Segment> segments;
@@ -133,6 +134,7 @@ public final class WalLogStore implements LogStore {
         this.writer.fillPagesUpTo(allocatedBytes);
         this.placeSeenNanos = options.clock().nanoTime();
         this.recovered = recovered;
+        this.retainedTerms = List.copyOf(replay.knownTerms());
         this.state = recovered.hardState();
         this.durableCommit = state.commit();
         this.lastIndex = replay.lastIndex();
@@ -373,6 +375,12 @@ public final class WalLogStore implements LogStore {
         Check.that(found != null, "group %d was recovered before", group);
         recovered = null;
         return Objects.requireNonNull(found);
+    }
+
+    @Override
+    public List<EntryId> retainedTerms(long group) {
+        requireGroup(group);
+        return retainedTerms;
     }
 
     @Override

@@ -9,6 +9,7 @@ import dev.coracle.node.LogStore;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.Entry;
+import dev.coracle.raft.EntryId;
 import dev.coracle.raft.HardState;
 import dev.coracle.raft.SnapshotMetadata;
 import dev.coracle.sim.SimDisk;
@@ -118,6 +119,11 @@ final class SimDiskStorage implements SimStorage {
             LogStore.Recovered found = log.recover(group);
             check(log, group, found);
             return found;
+        }
+
+        @Override
+        public List<EntryId> retainedTerms(long group) {
+            return log.retainedTerms(group);
         }
 
         @Override

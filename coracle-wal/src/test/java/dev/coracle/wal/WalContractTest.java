@@ -31,6 +31,11 @@ class WalContractTest extends LogStoreContract {
     }
 
     @Override
+    protected boolean retainsEntries() {
+        return true;
+    }
+
+    @Override
     protected boolean holdsSeveralGroups() {
         return false;
     }
