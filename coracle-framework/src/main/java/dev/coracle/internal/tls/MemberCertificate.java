@@ -29,7 +29,6 @@ import org.slf4j.LoggerFactory;
 public final class MemberCertificate {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
     private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
-    private static final Duration MIN_NOTICE = Duration.ofDays(1);
     private static final Duration MAX_NOTICE = Duration.ofDays(30);
 
     // Extended key usages (RFC 5280 §4.2.1.12).
@@ -141,14 +140,15 @@ public final class MemberCertificate {
         return path;
     }
 
-    /** The notice is a quarter of the lifetime, because cert-manager and ACME clients renew when a third is left. */
+    /**
+     * The notice is a quarter of the lifetime, however short that is. cert-manager and ACME clients renew when a third is
+     * left, and a warning before then would fail {@code cluster status} although nothing needs to be done.
+     */
     private static boolean expiresSoon(X509Certificate certificate, Instant now) {
         Duration left = Duration.between(now, Chains.end(certificate));
         Duration quarter = Duration.between(Chains.start(certificate), Chains.end(certificate))
                 .dividedBy(4);
-        return !left.isNegative()
-                && left.compareTo(MAX_NOTICE) <= 0
-                && (left.compareTo(quarter) <= 0 || left.compareTo(MIN_NOTICE) <= 0);
+        return !left.isNegative() && left.compareTo(MAX_NOTICE) <= 0 && left.compareTo(quarter) <= 0;
     }
 
     private static void checkUsage(X509Certificate certificate, String usage, String name, Set<String> found) {

@@ -63,7 +63,9 @@ class MemberCertificateTest {
         "expired, 2020-12-01, 127.0.0.1:1,",
         "expired, 2020-12-02, 127.0.0.1:1, expires at 2021-01-01",
         "expired, 2021-01-02, 127.0.0.1:1, expired at 2021-01-01",
-        "one-day, 2040-01-01, 127.0.0.1:1, expires at 2040-01-02",
+        "one-day, 2040-01-01, 127.0.0.1:1,",
+        "one-day, 2040-01-01T17:59, 127.0.0.1:1,",
+        "one-day, 2040-01-01T18:00, 127.0.0.1:1, expires at 2040-01-02",
         "one-day, 2030-01-01, 127.0.0.1:1, is not valid before 2040-01-01",
         "foreign, 2030-01-01, 127.0.0.1:1, is signed by CN=other",
         "forged, 2030-01-01, 127.0.0.1:1, must not sign others",
@@ -72,7 +74,7 @@ class MemberCertificateTest {
     })
     void warnsOfWhatPeersWillRefuse(String name, String day, String address, @Nullable String expected)
             throws Exception {
-        now = Instant.parse(day + "T00:00:00Z");
+        now = Instant.parse(day + (day.contains("T") ? ":00Z" : "T00:00:00Z"));
         TlsFiles files = tls(name);
         List<String> warnings = check(files.server(), files.channel(), address).warnings();
         if (expected == null) {
