@@ -8,20 +8,25 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import dev.coracle.node.RaftNode;
+import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** A state machine that does not return, on real threads. */
 class HangingMachineTest {
     private static final class Hanging implements StateMachine<Long, Long> {
         final CompletableFuture<Long> released = new CompletableFuture<>();
+        final CompletableFuture<Thread> applier = new CompletableFuture<>();
 
         @Override
         public Long apply(Long command) {
+            applier.complete(Thread.currentThread());
             return released.join();
         }
 
@@ -64,6 +69,57 @@ class HangingMachineTest {
 
     @Test
     @Timeout(60)
+    void aMachineStartsAgainOnceItsSlowSnapshotHasReturned(@TempDir Path directory) throws Exception {
+        CompletableFuture<Thread> writer = new CompletableFuture<>();
+        CompletableFuture<Boolean> released = new CompletableFuture<>();
+        Journal journal = new Journal();
+        StateMachine<String, Long> machine = new StateMachine<>() {
+            @Override
+            public Long apply(String line) {
+                return journal.apply(line);
+            }
+
+            @Override
+            public PinnedState snapshot() {
+                boolean slow = !journal.lines().isEmpty();
+                PinnedState pinned = journal.snapshot();
+                return out -> {
+                    if (slow) {
+                        writer.complete(Thread.currentThread());
+                        released.join();
+                    }
+                    pinned.writeTo(out);
+                };
+            }
+
+            @Override
+            public void restore(InputStream in) throws IOException {
+                journal.restore(in);
+            }
+        };
+        var builder = Raft.builder(machine, Codec.utf8(), Codec.int64())
+                .raftAddress(Cluster.freeAddresses(1).get(0))
+                .requestTimeout(Cluster.PATIENCE)
+                .segmentBytes(64 << 10)
+                .dataDirectory(directory);
+        try {
+            try (var raft = builder.start()) {
+                raft.propose("one").join();
+                var unused = raft.snapshot();
+                writer.get();
+            }
+            assertThatThrownBy(builder::start).hasMessageContaining("has not returned yet");
+        } finally {
+            released.complete(true);
+        }
+        writer.get().join();
+        try (var raft = builder.start()) {
+            assertThat(raft.propose("two").join()).isEqualTo(2);
+        }
+    }
+
+    @Test
+    @Timeout(60)
     void itIsReportedAndTheMemberStillCloses() throws Exception {
         CompletableFuture<String> logged = new CompletableFuture<>();
         AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
@@ -95,6 +151,9 @@ class HangingMachineTest {
                         .hasCauseInstanceOf(RaftException.class);
             }
             assertThatThrownBy(builder::start).hasMessageContaining("give this start a new one");
+            machine.released.complete(0L);
+            machine.applier.get().join();
+            builder.start().close();
         } finally {
             machine.released.complete(0L);
             logger.detachAppender(appender);

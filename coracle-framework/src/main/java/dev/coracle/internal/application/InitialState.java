@@ -6,7 +6,10 @@ import dev.coracle.internal.base.Logging;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,14 +56,17 @@ final class InitialState {
 
     private boolean changed;
 
-    /** Whether a closed member left a thread hanging in the machine. It may still change it, and hold the lock. */
-    private volatile boolean abandoned;
+    /**
+     * For each member that closed while the machine hung, whether its threads are still there. They may change the machine,
+     * and hold the lock.
+     */
+    private final List<BooleanSupplier> abandoned = new CopyOnWriteArrayList<>();
 
     /**
      * Lets a member use the machine, and resets it if an earlier member changed it.
      *
      * @param hasSnapshot whether the member starts by restoring a snapshot, which makes the reset unnecessary
-     * @throws StartException if a required reset fails, or the machine was abandoned
+     * @throws StartException if a required reset fails, or a thread of a closed member still hangs in the machine
      */
     void begin(StateMachine<?, ?> machine, boolean hasSnapshot) throws StartException {
         requireNotAbandoned();
@@ -76,8 +82,9 @@ final class InitialState {
     }
 
     private void requireNotAbandoned() throws StartException {
-        if (abandoned) {
-            throw refused("it was hanging when that member closed", null);
+        abandoned.removeIf(stillHangs -> !stillHangs.getAsBoolean());
+        if (!abandoned.isEmpty()) {
+            throw refused("it was hanging when that member closed and has not returned yet", null);
         }
     }
 
@@ -143,11 +150,13 @@ final class InitialState {
         changed = true;
     }
 
-    /** Records that a member has stopped, and whether it left a thread hanging in the machine. */
-    void end(boolean hanging) {
-        if (hanging) {
-            abandoned = true;
-        }
+    /** Refuses starts while {@code stillHangs}, which must not keep the machine reachable. Called before {@link #end}. */
+    void abandon(BooleanSupplier stillHangs) {
+        abandoned.add(stillHangs);
+    }
+
+    /** Records that a member has stopped. */
+    void end() {
         users.decrementAndGet();
     }
 }

@@ -6,6 +6,13 @@ import dev.coracle.StartException;
 import dev.coracle.StateMachine;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.WeakHashMap;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** One member's use of a state machine. Delegates all calls, and saves the initial state before the first change. */
@@ -16,6 +23,9 @@ public final class MachineUse<C, R extends @Nullable Object> implements StateMac
 
     /** Whether opening resets the machine, so that no initial state is needed. */
     private final boolean onDisk;
+
+    /** This member's threads that have called the machine. Weak, because a thread that has ended may refer to it. */
+    private final Set<Thread> callers = Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
     /** Whether this member has changed the machine. Applier thread only. */
     private boolean changed;
@@ -39,14 +49,26 @@ public final class MachineUse<C, R extends @Nullable Object> implements StateMac
 
     /** Saves the initial state now instead of at the first command. Applier thread only. */
     public void saveInitialState() {
+        callers.add(Thread.currentThread());
         if (!onDisk) {
             initial.save(machine);
         }
     }
 
-    /** Releases the machine after {@link #begin}; see {@link InitialState#end}. */
-    public void end(boolean hanging) {
-        initial.end(hanging);
+    /**
+     * Keeps other members from the machine, in which a thread hangs, until this member's threads have ended and the machine
+     * has released its files.
+     */
+    public void abandon(CompletableFuture<?> filesReleased) {
+        // The condition must not capture this object, which refers to the machine.
+        Set<Thread> threads = callers;
+        initial.abandon(
+                () -> !filesReleased.isDone() || List.copyOf(threads).stream().anyMatch(Thread::isAlive));
+    }
+
+    /** Releases the machine after {@link #begin}. */
+    public void end() {
+        initial.end();
     }
 
     @Override
@@ -65,7 +87,19 @@ public final class MachineUse<C, R extends @Nullable Object> implements StateMac
     public PinnedState snapshot() {
         // Saving pins a state too, so it must not happen while this one is open.
         saveInitialState();
-        return delegate.snapshot();
+        PinnedState pinned = Objects.requireNonNull(delegate.snapshot(), "snapshot() returned null");
+        return new PinnedState() {
+            @Override
+            public void writeTo(OutputStream out) throws IOException {
+                callers.add(Thread.currentThread());
+                pinned.writeTo(out);
+            }
+
+            @Override
+            public void close() {
+                pinned.close();
+            }
+        };
     }
 
     @Override
@@ -77,6 +111,7 @@ public final class MachineUse<C, R extends @Nullable Object> implements StateMac
     private void beforeChange() {
         if (!changed && !onDisk) {
             changed = true;
+            callers.add(Thread.currentThread());
             initial.beforeChange(machine);
         }
     }

@@ -24,6 +24,7 @@ import dev.coracle.node.StorageException;
 import dev.coracle.raft.RaftObserver;
 import java.io.UncheckedIOException;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** Configures and runs a member's {@link RaftNode}, and closes its threads and its log. */
@@ -167,15 +168,16 @@ final class NodeRunner {
         }
     }
 
-    /** Lets another member use the state machine and its files, unless a thread hangs in it. */
+    /** Lets another member use the state machine and its files, as soon as no thread hangs in it. */
     synchronized void releaseMachine() {
         if (usesMachine) {
             RaftNode ended = node.get();
-            boolean hanging = ended != null && ended.hasAbandonedStateMachine();
-            machine.end(hanging);
-            if (hanging) {
-                directory.keepLockedUntil(stores.machine().filesReleased());
+            if (ended != null && ended.hasAbandonedStateMachine()) {
+                CompletableFuture<?> filesReleased = stores.machine().filesReleased();
+                machine.abandon(filesReleased);
+                directory.keepLockedUntil(filesReleased);
             }
+            machine.end();
         }
     }
 }
