@@ -41,6 +41,7 @@ final class MemberResources {
     final World.Worker backupWorker;
     final ListenerNotifier listeners;
     private final World.Threads threads;
+    private final StopCallbacks stopCallbacks = new StopCallbacks();
     private volatile long id;
 
     /** Closed in this order, before the directory is unlocked. */
@@ -81,10 +82,11 @@ final class MemberResources {
         parts = assembled;
     }
 
-    /** Stops the member, and waits until it is down. */
+    /** Stops the member, and waits until it is down and the application has cleaned up. */
     void close(String reason) {
         lifecycle.stop(new StopReason(StopReason.Kind.CLOSED, reason, null));
         awaitStopped();
+        stopCallbacks.await();
     }
 
     void awaitStopped() {
@@ -122,13 +124,14 @@ final class MemberResources {
     }
 
     private void reportStopped(StopReason reason) {
+        stopCallbacks.begin();
         stoppedForApplication.publish(reason);
         try {
             lifecycle.stopped().complete(reason);
             listeners.changed();
         } finally {
             // Last, since callbacks may block. On this thread, since there may be no memory to dispatch them.
-            stoppedForApplication.settle();
+            stopCallbacks.run(stoppedForApplication);
         }
     }
 
