@@ -41,6 +41,10 @@ import org.jspecify.annotations.Nullable;
  * <p>The threads of the node run no callback of a future: see {@link RaftBuilder#callbackExecutor}. Waiting for a future that a
  * method returns, or polling it, does not wait for any callback.
  *
+ * <p>{@link StateMachine#apply} may wait for {@link #statusAsync}, {@link #reports} and {@link #stepDown}, and with a timeout
+ * for {@link #stopped}. The other requests need the thread that runs it, at least when this member leads. Waiting there for one of
+ * them, or for a stage that depends on one, throws {@link IllegalStateException}.
+ *
  * <pre>{@code
  * try (Raft<String, Long, Journal> raft = Raft.builder(new Journal(), Codec.utf8(), Codec.int64())
  *         .raftAddress("127.0.0.1:60061")
@@ -244,8 +248,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     }
 
     /**
-     * What this member knows about itself. Waits for a turn of the node's loop, so it must not be called by a query or by
-     * the state machine.
+     * What this member knows about itself. Waits for a turn of the node's loop.
      *
      * @throws RaftException if the node has stopped, or does not take part yet
      */
@@ -285,7 +288,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
 
     /** What each member says of itself, ascending by id; one that does not answer has a report that says so. */
     public CompletableFuture<List<MemberReport>> reports() {
-        Promise<List<MemberReport>> promise = requests.newPromise();
+        Promise<List<MemberReport>> promise = engine.callbacks().newUnguardedPromise();
         engine.reports().collect(requests.deadline(settings.requestTimeout), requests.newRequest(promise, 0));
         return promise;
     }
@@ -334,9 +337,13 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * Lets this member give leadership up if it leads in {@code term}; refused otherwise. No term is ever set to what a
      * caller says: the member moves on to the next one. Any member, this one too, may be elected then.
      */
+    @SuppressWarnings("NullAway") // NullAway does not know that a Void is always null.
     public CompletableFuture<@Nullable Void> stepDown(long term) {
-        return requests.withoutResult(
-                reply -> engine.leadership().stepDown(term, requests.deadline(settings.requestTimeout), reply));
+        Promise<@Nullable Void> promise = engine.callbacks().newUnguardedPromise();
+        Reply<@Nullable Void> answer = requests.newRequest(promise, 0);
+        long deadlineNanos = requests.deadline(settings.requestTimeout);
+        engine.leadership().stepDown(term, deadlineNanos, Replies.onDone(answer, done -> answer.done(null)));
+        return promise;
     }
 
     /** Ends a joint configuration that waits for it; refused if the configuration is not joint. */
@@ -432,8 +439,8 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * Completes, always with a value, when the node is down. NB: a node that runs out of memory ends, and so should its
      * process: by {@link Runtime#halt}, since there may be no memory for anything else.
      *
-     * <p>Callbacks run on the thread that stopped the member, and {@link #close} does not wait for them. All callers share the
-     * future, so cancelling or completing it has no effect.
+     * <p>Callbacks run on the thread that stopped the member, and {@link #close} waits five seconds for them. All callers
+     * share the future, so cancelling or completing it has no effect.
      */
     public CompletableFuture<StopReason> stopped() {
         return engine.stopped();
@@ -443,7 +450,9 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * Stops the node and waits until it is down. If it leads it hands leadership over first, for which it takes no longer
      * than an election timeout or a request. Requests under way fail: as stopped, or as unknown if they are in the log.
      * For a state machine that hangs it waits five seconds, and as long for a snapshot that is being written; that state
-     * machine cannot be started again. May be called again; not by a query or by the state machine, for which it would wait.
+     * machine cannot be started again until it has returned. Then it waits up to five seconds for the callbacks of {@link
+     * #stopped}, unless one of them is the caller or is exiting the process. May be called again; not by a query or by the state
+     * machine, for which it would wait.
      */
     @Override
     public void close() {

@@ -44,27 +44,36 @@ public final class CallbackDispatcher implements Executor {
         this.application = application;
     }
 
+    /** A promise for which the member's own {@code apply} must not wait, because its request may need the applier. */
     public <T extends @Nullable Object> Promise<T> newPromise() {
-        return new Promise<>(this);
+        return new Promise<>(this, true);
     }
 
-    /** Makes waits fail on a thread that is inside the member's state machine, where they would block the request. */
+    /** A promise that may be awaited anywhere, for a request that never needs the applier. */
+    public <T extends @Nullable Object> Promise<T> newUnguardedPromise() {
+        return new Promise<>(this, false);
+    }
+
+    /** Sets how to recognize a thread that is inside the member's {@code apply}. */
     public void forbidWaitsWhen(BooleanSupplier isInsideApply) {
         insideApply = isInsideApply;
     }
 
-    /** A promise that may be awaited anywhere, for a request that does not need the applier. */
-    public <T extends @Nullable Object> Promise<T> newUnguardedPromise() {
-        return new CallbackDispatcher(threads, application).newPromise();
+    boolean isInsideApply() {
+        return insideApply.getAsBoolean();
     }
 
-    /** Announces that a thread of the application is about to wait. */
-    void beforeWait(CompletableFuture<?> future) {
-        if (insideApply.getAsBoolean()) {
+    /** Fails a wait for something that needs the applier, if the applier is the one that waits. */
+    void refuseInsideApply() {
+        if (isInsideApply()) {
             throw new IllegalStateException(
                     "apply must not wait for a request: the member applies and reads nothing"
                             + " until apply returns. Use the state directly, or make the request after the command has completed");
         }
+    }
+
+    /** Announces that a thread of the application is about to wait. */
+    void beforeWait(CompletableFuture<?> future) {
         Burst.flushNow();
         threads.beforeWait(future);
     }

@@ -9,7 +9,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executor;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ForkJoinWorkerThread;
 import java.util.concurrent.TimeUnit;
@@ -27,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A thread that starts or stops waiting records that and then checks for an outcome; the node thread publishes the
  * outcome and then checks for waiters. At least one of them sees the other.
  */
-public class Promise<T extends @Nullable Object> extends CompletableFuture<T> {
+public class Promise<T extends @Nullable Object> extends DispatchedFuture<T> {
     private static final VarHandle OUTCOME;
     private static final VarHandle WAITER;
     private static final VarHandle OTHERS;
@@ -48,8 +47,6 @@ public class Promise<T extends @Nullable Object> extends CompletableFuture<T> {
 
     private record Failed(Throwable cause) {}
 
-    private final CallbackDispatcher dispatcher;
-
     /** The value, {@link #NULL} or a {@link Failed}; null until it is published. Set once. */
     private volatile @Nullable Object outcome;
 
@@ -63,8 +60,8 @@ public class Promise<T extends @Nullable Object> extends CompletableFuture<T> {
     @Nullable
     Promise<?> previous;
 
-    Promise(CallbackDispatcher dispatcher) {
-        this.dispatcher = dispatcher;
+    Promise(CallbackDispatcher dispatcher, boolean needsApplier) {
+        super(dispatcher, needsApplier ? NEEDS_APPLIER : null);
     }
 
     // ---- completing
@@ -160,12 +157,7 @@ public class Promise<T extends @Nullable Object> extends CompletableFuture<T> {
         if (outcome != null && !super.isDone()) {
             settle();
         }
-        return new DerivedFuture<>(dispatcher);
-    }
-
-    @Override
-    public Executor defaultExecutor() {
-        return dispatcher;
+        return super.newIncompleteFuture();
     }
 
     // ---- polling
@@ -263,6 +255,9 @@ public class Promise<T extends @Nullable Object> extends CompletableFuture<T> {
     private void await(long nanos) throws InterruptedException {
         if (isDone()) {
             return;
+        }
+        if (need != null) {
+            dispatcher.refuseInsideApply();
         }
         dispatcher.beforeWait(this);
         if (isDone()) {

@@ -2,6 +2,7 @@ package dev.coracle.internal.future;
 
 import dev.coracle.StopReason;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -12,7 +13,7 @@ import java.util.function.Supplier;
  */
 public final class StopFuture extends Promise<StopReason> {
     public StopFuture(CallbackDispatcher dispatcher) {
-        super(dispatcher);
+        super(dispatcher, false);
         // The JVM links the completion code on first use, which allocates. Do that now, so that a member that runs out
         // of memory can still report that it stopped.
         Promise<Boolean> warmUp = dispatcher.newPromise();
@@ -23,6 +24,25 @@ public final class StopFuture extends Promise<StopReason> {
     @Override
     void settleAsync() {
         // The thread that stops the member runs the callbacks, and keeps the process alive for them.
+    }
+
+    @Override
+    public StopReason join() {
+        refuseEndlessWait();
+        return super.join();
+    }
+
+    @Override
+    public StopReason get() throws InterruptedException, ExecutionException {
+        refuseEndlessWait();
+        return super.get();
+    }
+
+    /** An {@code apply} that waits without a timeout would hang for the rest of the member's life. */
+    private void refuseEndlessWait() {
+        if (!isDone()) {
+            dispatcher.refuseInsideApply();
+        }
     }
 
     @Override

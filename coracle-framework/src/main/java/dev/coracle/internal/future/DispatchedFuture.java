@@ -1,0 +1,173 @@
+package dev.coracle.internal.future;
+
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A future of a member or client. It avoids the common pool, and knows whether it needs the member's applier, in which
+ * case {@code apply} must not wait for it.
+ *
+ * <p>A stage inherits that need from the unfinished future that it is derived from. The overrides below add the need of
+ * a second future, for all methods whose stage may have to wait for one.
+ */
+abstract class DispatchedFuture<T extends @Nullable Object> extends CompletableFuture<T> {
+    /** The {@link #need} of a future that needs the applier from the beginning. */
+    static final CompletableFuture<Boolean> NEEDS_APPLIER = completedFuture(true);
+
+    final CallbackDispatcher dispatcher;
+
+    /**
+     * Done as soon as this future is known to need the applier; null if it never will. Does not change once the future has
+     * been handed out.
+     */
+    @Nullable
+    CompletableFuture<Boolean> need;
+
+    DispatchedFuture(CallbackDispatcher dispatcher, @Nullable CompletableFuture<Boolean> need) {
+        this.dispatcher = dispatcher;
+        this.need = need;
+    }
+
+    @Override
+    public <U> CompletableFuture<U> newIncompleteFuture() {
+        return new DerivedFuture<>(dispatcher, super.isDone() ? null : need);
+    }
+
+    @Override
+    public Executor defaultExecutor() {
+        return dispatcher;
+    }
+
+    @Override
+    public <U> CompletableFuture<U> thenCompose(Function<? super T, ? extends CompletionStage<U>> next) {
+        return this.<T, U>composed(next, tracked -> super.thenCompose(tracked));
+    }
+
+    @Override
+    public <U> CompletableFuture<U> thenComposeAsync(Function<? super T, ? extends CompletionStage<U>> next) {
+        return this.<T, U>composed(next, tracked -> super.thenComposeAsync(tracked));
+    }
+
+    @Override
+    public <U> CompletableFuture<U> thenComposeAsync(
+            Function<? super T, ? extends CompletionStage<U>> next, Executor executor) {
+        return this.<T, U>composed(next, tracked -> super.thenComposeAsync(tracked, executor));
+    }
+
+    @Override
+    public CompletableFuture<T> exceptionallyCompose(Function<Throwable, ? extends CompletionStage<T>> next) {
+        return this.<Throwable, T>composed(next, tracked -> super.exceptionallyCompose(tracked));
+    }
+
+    @Override
+    public CompletableFuture<T> exceptionallyComposeAsync(Function<Throwable, ? extends CompletionStage<T>> next) {
+        return this.<Throwable, T>composed(next, tracked -> super.exceptionallyComposeAsync(tracked));
+    }
+
+    @Override
+    public CompletableFuture<T> exceptionallyComposeAsync(
+            Function<Throwable, ? extends CompletionStage<T>> next, Executor executor) {
+        return this.<Throwable, T>composed(next, tracked -> super.exceptionallyComposeAsync(tracked, executor));
+    }
+
+    @Override
+    public <U, V> CompletableFuture<V> thenCombine(
+            CompletionStage<? extends U> other, BiFunction<? super T, ? super U, ? extends V> action) {
+        return both(other, super.thenCombine(other, action));
+    }
+
+    @Override
+    public <U, V> CompletableFuture<V> thenCombineAsync(
+            CompletionStage<? extends U> other, BiFunction<? super T, ? super U, ? extends V> action) {
+        return both(other, super.thenCombineAsync(other, action));
+    }
+
+    @Override
+    public <U, V> CompletableFuture<V> thenCombineAsync(
+            CompletionStage<? extends U> other,
+            BiFunction<? super T, ? super U, ? extends V> action,
+            Executor executor) {
+        return both(other, super.thenCombineAsync(other, action, executor));
+    }
+
+    @Override
+    public <U> CompletableFuture<Void> thenAcceptBoth(
+            CompletionStage<? extends U> other, BiConsumer<? super T, ? super U> action) {
+        return both(other, super.thenAcceptBoth(other, action));
+    }
+
+    @Override
+    public <U> CompletableFuture<Void> thenAcceptBothAsync(
+            CompletionStage<? extends U> other, BiConsumer<? super T, ? super U> action) {
+        return both(other, super.thenAcceptBothAsync(other, action));
+    }
+
+    @Override
+    public <U> CompletableFuture<Void> thenAcceptBothAsync(
+            CompletionStage<? extends U> other, BiConsumer<? super T, ? super U> action, Executor executor) {
+        return both(other, super.thenAcceptBothAsync(other, action, executor));
+    }
+
+    @Override
+    public CompletableFuture<Void> runAfterBoth(CompletionStage<?> other, Runnable action) {
+        return both(other, super.runAfterBoth(other, action));
+    }
+
+    @Override
+    public CompletableFuture<Void> runAfterBothAsync(CompletionStage<?> other, Runnable action) {
+        return both(other, super.runAfterBothAsync(other, action));
+    }
+
+    @Override
+    public CompletableFuture<Void> runAfterBothAsync(CompletionStage<?> other, Runnable action, Executor executor) {
+        return both(other, super.runAfterBothAsync(other, action, executor));
+    }
+
+    private <U> CompletableFuture<U> both(CompletionStage<?> other, CompletableFuture<U> stage) {
+        CompletableFuture<Boolean> combined = extensibleNeed();
+        addNeedOf(other, combined);
+        return withNeed(stage, combined);
+    }
+
+    /** The other future of a composed stage is known only when {@code next} has run, perhaps during a wait. */
+    private <V, U> CompletableFuture<U> composed(
+            Function<? super V, ? extends CompletionStage<U>> next,
+            Function<Function<V, CompletionStage<U>>, CompletableFuture<U>> compose) {
+        Objects.requireNonNull(next);
+        CompletableFuture<Boolean> combined = extensibleNeed();
+        CompletableFuture<U> stage = compose.apply(value -> {
+            CompletionStage<U> other = next.apply(value);
+            addNeedOf(other, combined);
+            return other;
+        });
+        return withNeed(stage, combined);
+    }
+
+    /** A need that follows this future's, and can be completed without affecting it. */
+    private CompletableFuture<Boolean> extensibleNeed() {
+        if (need == null || isDone()) {
+            return new CompletableFuture<>();
+        }
+        return need.isDone() ? need : need.copy();
+    }
+
+    private void addNeedOf(CompletionStage<?> other, CompletableFuture<Boolean> combined) {
+        if (other instanceof DispatchedFuture<?> future
+                && future.dispatcher.equals(dispatcher)
+                && future.need != null
+                && !future.isDone()) {
+            var unused = future.need.thenAccept(combined::complete);
+        }
+    }
+
+    private static <U> CompletableFuture<U> withNeed(CompletableFuture<U> stage, CompletableFuture<Boolean> need) {
+        ((DispatchedFuture<U>) stage).need = need;
+        return stage;
+    }
+}
