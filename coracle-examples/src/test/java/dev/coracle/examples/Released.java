@@ -44,11 +44,14 @@ public final class Released {
         return contents(version, name);
     }
 
-    /** The versions that left a backup, {@code native.backup}. */
-    public static List<Path> versionsWithBackup() throws IOException {
-        return versions().stream()
-                .filter(version -> Files.exists(version.resolve("native.backup")))
-                .toList();
+    /** Whether a version left a file such as {@code native.backup}, and so has the feature that writes it. */
+    public static boolean has(Path version, String file) {
+        return Files.exists(version.resolve(file));
+    }
+
+    /** The versions that left a file. */
+    public static List<Path> versionsWith(String file) throws IOException {
+        return versions().stream().filter(version -> has(version, file)).toList();
     }
 
     /** What the cluster {@code name} of a version must contain. */

@@ -38,6 +38,10 @@ class ReleasedMemberTest {
             return value;
         }
 
+        long value() {
+            return value;
+        }
+
         @Override
         public PinnedState snapshot() {
             long pinned = value;

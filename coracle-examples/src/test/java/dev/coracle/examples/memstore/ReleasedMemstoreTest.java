@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.coracle.Member;
 import dev.coracle.Raft;
 import dev.coracle.SessionId;
 import dev.coracle.StoppedMember;
@@ -18,6 +19,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -38,6 +40,14 @@ class ReleasedMemstoreTest {
     private static final Pattern READY = Pattern.compile("memstore ready: .*, web ([^ ]+), data .*");
 
     private final List<Process> processes = new ArrayList<>();
+
+    static List<Path> versionsWithBackup() throws IOException {
+        return Released.versionsWith("native.backup");
+    }
+
+    static List<Path> versionsOnDisk() throws IOException {
+        return Released.versionsWith("disk.tar.gz");
+    }
 
     @AfterEach
     void killWhatIsLeft() {
@@ -86,7 +96,7 @@ class ReleasedMemstoreTest {
     }
 
     @ParameterizedTest(allowZeroInvocations = true)
-    @MethodSource("dev.coracle.examples.Released#versionsWithBackup")
+    @MethodSource("versionsWithBackup")
     void aBackupIsRestored(Path version, @TempDir Path folder) throws Exception {
         Map<String, String> contents = Released.contents(version, "native");
         try (InputStream backup = Files.newInputStream(version.resolve("native.backup"))) {
@@ -105,6 +115,67 @@ class ReleasedMemstoreTest {
                     .propose(new Insert(2, "in the old session"))
                     .get();
             assertThat(raft.read(store -> store.get(2)).get()).isEqualTo("in the old session");
+        }
+    }
+
+    @ParameterizedTest(allowZeroInvocations = true)
+    @MethodSource("versionsOnDisk")
+    void aClusterOnDiskGoesOn(Path version, @TempDir Path folder) throws Exception {
+        Map<String, String> contents = Released.unpack(version, "disk", folder);
+        try (var first = startOnDisk(folder.resolve("d1"), address(contents, 1));
+                var second = startOnDisk(folder.resolve("d2"), address(contents, 2));
+                var third = startOnDisk(folder.resolve("d3"), address(contents, 3))) {
+            for (var member : List.of(first, second, third)) {
+                assertHas(member, contents);
+                assertThat(member.status().configuration().voters()).containsExactly(1L, 2L, 3L);
+                assertThat(member.members())
+                        .extracting(Member::address)
+                        .containsExactly(address(contents, 1), address(contents, 2), address(contents, 3));
+            }
+            first.propose(new Insert(1, "new")).get();
+            for (var member : List.of(first, second, third)) {
+                assertThat(member.read(store -> store.get(1)).get()).isEqualTo("new");
+                assertThat(member.snapshot().get()).isGreaterThan(Long.parseLong(contents.get("applied")));
+            }
+        }
+    }
+
+    @ParameterizedTest(allowZeroInvocations = true)
+    @MethodSource("versionsOnDisk")
+    void aBackupOfAStateOnDiskIsRestored(Path version, @TempDir Path folder) throws Exception {
+        Map<String, String> contents = Released.unpack(version, "disk", folder);
+        try (InputStream backup = Files.newInputStream(folder.resolve("running.backup"))) {
+            StoppedMember.restore(backup, folder.resolve("restored"));
+        }
+        try (var raft = startOnDisk(folder.resolve("restored"), "127.0.0.1:0")) {
+            assertHas(raft, contents);
+            assertThat(raft.members()).hasSize(1);
+            assertThat(raft.propose(new Insert(1, "new")).get()).isTrue();
+        }
+    }
+
+    private static Raft<MapCommand, Boolean, DiskStore> startOnDisk(Path directory, String address) throws Exception {
+        return Raft.builder(new DiskStore(), MapCommand.CODEC, MapCommand.RESULT)
+                .raftAddress(address)
+                .dataDirectory(directory)
+                .requestTimeout(Duration.ofSeconds(60))
+                .segmentBytes(64 << 10)
+                .start();
+    }
+
+    private static void assertHas(Raft<MapCommand, Boolean, DiskStore> member, Map<String, String> contents)
+            throws Exception {
+        assertThat(member.read(store -> MapDigest.of(store.snapshot())).get())
+                .isEqualTo(new MapDigest(Long.parseLong(contents.get("entries")), contents.get("sha256")));
+        for (Map.Entry<String, String> each : contents.entrySet()) {
+            if (each.getKey().startsWith("value.")) {
+                long key = Long.parseUnsignedLong(each.getKey().substring("value.".length()));
+                assertThat(member.read(store -> store.get(key)).get()).isEqualTo(each.getValue());
+            }
+        }
+        for (String key : contents.get("gone").split(" ", -1)) {
+            assertThat(member.read(store -> store.get(Long.parseLong(key))).get())
+                    .isNull();
         }
     }
 

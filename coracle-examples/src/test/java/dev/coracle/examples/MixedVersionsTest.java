@@ -1,0 +1,206 @@
+package dev.coracle.examples;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.coracle.examples.Participant.Kind;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * A release and this version share a cluster that either has founded. Each leads, sends its snapshot to a joiner of the
+ * other, serves the other's clients, continues on the other's directories, and restores the other's backups.
+ */
+@Tag("long")
+@Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class MixedVersionsTest {
+    /** A {@link Participant}, in this process or in that of the release. */
+    private interface Side {
+        String perform(String... order) throws Exception;
+    }
+
+    /** A member, and the version that runs it at the moment. */
+    private static final class Seat {
+        final String address;
+        final Path directory;
+        Side side;
+
+        Seat(String address, Path directory, Side side) {
+            this.address = address;
+            this.directory = directory;
+            this.side = side;
+        }
+
+        void start(String join) throws Exception {
+            side.perform("start", address, directory.toString(), join);
+        }
+
+        String perform(String verb) throws Exception {
+            return side.perform(verb, address);
+        }
+
+        long number(String verb) throws Exception {
+            return Long.parseLong(perform(verb));
+        }
+    }
+
+    @TempDir
+    Path folder;
+
+    private final List<Seat> seats = new ArrayList<>();
+    private Path version;
+    private Process process;
+    private Side released;
+    private Side current;
+    private long sum;
+
+    static List<Arguments> mixtures() throws IOException {
+        List<Arguments> mixtures = new ArrayList<>();
+        for (Path version : Released.versions()) {
+            for (Kind kind : Kind.values()) {
+                if (kind == Kind.HEAP || Released.has(version, kind == Kind.DISK ? "disk.tar.gz" : "store.tar.gz")) {
+                    mixtures.add(Arguments.of(version, kind));
+                }
+            }
+        }
+        return mixtures;
+    }
+
+    @AfterEach
+    void endRelease() throws InterruptedException {
+        process.destroyForcibly().waitFor();
+    }
+
+    @ParameterizedTest(allowZeroInvocations = true)
+    @MethodSource("mixtures")
+    void eachVersionServesTheOther(Path release, Kind kind) throws Exception {
+        version = release;
+        process = Released.start(version, Participant.class, kind.name());
+        try (Participant here = new Participant(kind)) {
+            current = here::perform;
+            released = this::askRelease;
+            assertThat(released.perform("origin", "")).contains("/" + version.getFileName() + "/");
+            runClusterFoundedBy(released);
+            runClusterFoundedBy(current);
+        }
+    }
+
+    private String askRelease(String... order) throws IOException {
+        process.outputWriter().append(String.join("\t", order)).append('\n').flush();
+        for (String line; (line = process.inputReader().readLine()) != null; ) {
+            if (line.startsWith(Participant.ANSWER)) {
+                return line.substring(Participant.ANSWER.length());
+            }
+            System.out.println("release: " + line);
+        }
+        throw new AssertionError("the release failed at " + List.of(order) + "; its error output says why");
+    }
+
+    private void runClusterFoundedBy(Side founder) throws Exception {
+        sum = 0;
+        Seat first = newSeat(founder);
+        first.start("");
+        seats.add(first);
+        Seat second = joinBySnapshot(first, first);
+        assertAllServe();
+
+        lead(second);
+        // Through a follower, which passes the request on.
+        joinBySnapshot(second, first);
+        assertAllServe();
+        if (Released.hasLevels(version)) {
+            assertThat(other(second.side).perform("verify", second.address)).isEqualTo("[]");
+        }
+        if (hasClientsAndBackups()) {
+            String backup = folder.resolve("backup").toString();
+            first.side.perform("backup", first.address, backup);
+            assertRestores(second.side, backup, second.side);
+            first.side.perform("backup as operator", second.address, backup);
+            assertRestores(first.side, backup, second.side);
+        }
+
+        // The founder's directory goes to the other version and comes back, with a snapshot and entries of each.
+        for (int i = 0; i < 2; i++) {
+            first.perform("snapshot");
+            add(first);
+            first.perform("stop");
+            first.side = other(first.side);
+            first.start("");
+            lead(first);
+            assertAllServe();
+        }
+        // The leader last, so that no election begins.
+        while (!seats.isEmpty()) {
+            seats.remove(seats.size() - 1).perform("stop");
+        }
+    }
+
+    /** Adds a member of the version that does not lead, when the log no longer has the first commands. */
+    private Seat joinBySnapshot(Seat leader, Seat asked) throws Exception {
+        for (int i = 0; i < 5; i++) {
+            add(leader);
+        }
+        long covered = leader.number("snapshot");
+        Await.until("the leader has cut its log", () -> leader.number("first index") >= covered - 1);
+        Seat joiner = newSeat(other(leader.side));
+        joiner.start(asked.address);
+        seats.add(joiner);
+        assertThat(joiner.number("sum")).isEqualTo(sum);
+        assertThat(joiner.number("first index"))
+                .as("the log begins behind a snapshot")
+                .isGreaterThan(covered);
+        return joiner;
+    }
+
+    /** Each member takes a command of its own and of the other version's client, and has all of them. */
+    private void assertAllServe() throws Exception {
+        for (Seat seat : seats) {
+            add(seat);
+            if (hasClientsAndBackups()) {
+                assertThat(other(seat.side).perform("add as client", seat.address))
+                        .isEqualTo(String.valueOf(++sum));
+            }
+        }
+        for (Seat seat : seats) {
+            assertThat(seat.number("sum")).isEqualTo(sum);
+        }
+    }
+
+    private void assertRestores(Side restorer, String backup, Side starter) throws Exception {
+        Seat restored = newSeat(starter);
+        restorer.perform("restore", "", backup, restored.directory.toString());
+        restored.start("");
+        assertThat(restored.number("add")).isEqualTo(sum + 1);
+        restored.perform("stop");
+    }
+
+    private void add(Seat seat) throws Exception {
+        assertThat(seat.number("add")).isEqualTo(++sum);
+    }
+
+    private void lead(Seat seat) throws Exception {
+        Await.until("the member leads", () -> Boolean.parseBoolean(seat.perform("lead")));
+    }
+
+    private Seat newSeat(Side side) throws IOException {
+        return new Seat(Ports.addresses(1).get(0), Files.createTempDirectory(folder, "member"), side);
+    }
+
+    private Side other(Side side) {
+        return side.equals(released) ? current : released;
+    }
+
+    /** The first release has neither. */
+    private boolean hasClientsAndBackups() {
+        return Released.has(version, "native.backup");
+    }
+}
