@@ -28,7 +28,6 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.SizeApproximationFlag;
 import org.rocksdb.Slice;
-import org.rocksdb.Status;
 import org.rocksdb.WALRecoveryMode;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
@@ -40,13 +39,18 @@ import org.rocksdb.WriteOptions;
 final class Database implements AutoCloseable {
     static final int MAX_OPEN_FILES = 256;
 
+    /** What an empty file system holds at its mount point. */
+    static final String LOST_AND_FOUND = "lost+found";
+
     /** How RocksDB says that a database was created whole. */
     private static final String CURRENT = "CURRENT";
 
     /** What the names of RocksDB's own logs end with. */
     private static final String LOG = ".log";
 
-    private static final String BUILDING = ".tmp";
+    /** A file that is there for as long as the database beside it is incomplete. */
+    private static final String CREATING = "CREATING";
+
     private static final byte[] FORMAT = "coracle log 1".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] NO_FORMAT = {};
     private static final long INFO_LOG_BYTES = 1 << 20;
@@ -128,7 +132,7 @@ final class Database implements AutoCloseable {
         NativeCode.load();
         try {
             Disk disk = new FileDisk();
-            if (!disk.exists(directory.resolve(CURRENT))) {
+            if (!disk.exists(directory.resolve(CURRENT)) || disk.exists(directory.resolve(CREATING))) {
                 create(disk, directory, settings);
             } else if (disk.list(directory).stream().noneMatch(name -> name.endsWith(LOG))) {
                 // RocksDB always has one, and takes its absence for an empty one.
@@ -160,39 +164,31 @@ final class Database implements AutoCloseable {
         }
     }
 
-    /** Makes a database in a directory beside, and gives that its name: it is there whole or not at all. */
+    /** Makes a database in place, since the directory may be a link or a mount. What a crash has left of one is replaced. */
     private static void create(Disk disk, Path directory, RocksDbOptions settings)
             throws IOException, StorageException {
-        if (disk.exists(directory) && !disk.list(directory).isEmpty()) {
+        disk.createDurably(directory);
+        List<String> found = new ArrayList<>(disk.list(directory));
+        found.remove(LOST_AND_FOUND);
+        if (!found.isEmpty() && !found.remove(CREATING)) {
             throw new StorageException(
                     directory + " holds files and no RocksDB database. Give the log a directory of its"
                             + " own, or restore the database");
         }
-        Path parent = directory.toAbsolutePath().getParent();
-        Path building = directory.resolveSibling(directory.getFileName() + BUILDING);
-        deleteAll(disk, building);
-        disk.createDirectories(building);
-        try (Database database = new Database(building, settings, true);
+        for (String name : found) {
+            disk.delete(directory.resolve(name));
+        }
+        disk.open(directory.resolve(CREATING), Disk.Mode.CREATE_OR_TRUNCATE).close();
+        disk.syncDirectory(directory);
+        try (Database database = new Database(directory, settings, true);
                 WriteBatch batch = new WriteBatch()) {
             batch.put(Keys.FORMAT, FORMAT);
             database.write(batch, true);
         } catch (RocksDBException e) {
-            throw failed("create", building, e);
+            throw failed("create", directory, e);
         }
-        deleteAll(disk, directory);
-        disk.rename(building, directory);
-        if (parent != null) {
-            disk.syncDirectory(parent);
-        }
-    }
-
-    private static void deleteAll(Disk disk, Path directory) throws IOException {
-        if (disk.exists(directory)) {
-            for (String name : disk.list(directory)) {
-                disk.delete(directory.resolve(name));
-            }
-            disk.delete(directory);
-        }
+        disk.delete(directory.resolve(CREATING));
+        disk.syncDirectory(directory);
     }
 
     /** What is done with the database while it is open. */
@@ -311,17 +307,17 @@ final class Database implements AutoCloseable {
     }
 
     private static StorageException failed(String what, Path directory, RocksDBException cause) {
-        Status status = cause.getStatus();
         String text = String.valueOf(cause.getMessage());
         String message = "cannot " + what + " " + directory + ": " + text
                 + ". Nothing is tried again. See what the system says about the disk and the permissions, then start"
                 + " again";
-        if (text.contains("/LOCK: ")) {
+        // No code tells a lock that is held from a lock file that cannot be opened. These words are RocksDB's own.
+        if (text.contains("/LOCK: ") && !text.contains("open a file for lock")) {
             message = directory + " is in use by another process, or by this one: " + text
                     + ". Stop that one, or give the log a directory of its own";
-        } else if (status != null && status.getCode() == Status.Code.Corruption) {
+        } else if (Statuses.isDamage(cause)) {
             message = damaged(directory, text);
-        } else if (status != null && status.getSubCode() == Status.SubCode.NoSpace) {
+        } else if (Statuses.isDiskFull(cause)) {
             message = directory + " is on a full disk: " + text
                     + ". What was acknowledged is safe. Free space, then start again";
         }

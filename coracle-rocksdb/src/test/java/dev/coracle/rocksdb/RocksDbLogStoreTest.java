@@ -279,12 +279,33 @@ class RocksDbLogStoreTest {
 
     @Test
     void whatACrashLeftOfACreationIsReplaced() throws StorageException, IOException {
-        Files.createDirectories(root.resolve("log.tmp"));
-        Files.write(root.resolve("log.tmp").resolve("000004.log"), new byte[] {1});
         Files.createDirectories(directory());
+        for (String name : List.of("CREATING", "CURRENT", "000004.log")) {
+            Files.write(directory().resolve(name), new byte[] {1});
+        }
 
         assertThat(recovered().entries()).isEmpty();
-        assertThat(root.resolve("log.tmp")).doesNotExist();
+        assertThat(directory().resolve("CREATING")).doesNotExist();
+    }
+
+    @Test
+    void aLogIsCreatedBehindALinkAndBesideLostAndFound() throws StorageException, IOException {
+        Path lost = Files.createDirectories(root.resolve("mount/lost+found"));
+        Files.createSymbolicLink(directory(), root.resolve("mount"));
+
+        assertThat(recovered().entries()).isEmpty();
+        assertThat(directory()).isSymbolicLink();
+        assertThat(lost).exists();
+        assertThat(root.resolve("mount/CURRENT")).exists();
+    }
+
+    @Test
+    void aLockFileThatCannotBeOpenedIsNotTakenForAHeldLock() throws StorageException, IOException {
+        open().close();
+        Files.delete(directory().resolve("LOCK"));
+        Files.createDirectory(directory().resolve("LOCK"));
+
+        assertThatThrownBy(this::open).hasMessageContaining("the disk and the permissions");
     }
 
     @Test
