@@ -1,46 +1,34 @@
 package dev.coracle.rocksdb;
 
 import dev.coracle.DiskStateMachine;
+import dev.coracle.EntryInfo;
 import dev.coracle.node.StorageException;
 import java.io.BufferedOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
-import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiPredicate;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.rocksdb.BlockBasedTableConfig;
-import org.rocksdb.BloomFilter;
-import org.rocksdb.FlushOptions;
-import org.rocksdb.IndexType;
-import org.rocksdb.InfoLogLevel;
-import org.rocksdb.LRUCache;
 import org.rocksdb.Options;
-import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
-import org.rocksdb.Status;
 import org.rocksdb.WriteBatch;
-import org.rocksdb.WriteBufferManager;
-import org.rocksdb.WriteOptions;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * A state machine in RocksDB. A subclass writes {@code apply} and its queries with {@link #get}, {@link #put}, {@link #delete},
  * {@link #write} and {@link #scan}. These throw an {@link UncheckedIOException} if the disk fails, which {@code apply} must let
- * pass, and an {@link IllegalStateException} while the machine is closed.
+ * pass, and an {@link IllegalStateException} while the machine is closed. After a write or a command has met such a failure,
+ * they all throw it until the machine is opened again, since the state may lack a change that other members have.
  *
- * <p>All machines of a process share 96 MiB outside the heap, of which write buffers take up to half. There is only the default
+ * <p>All machines of a process share 96 MiB outside the heap, of which write buffers take about 40. There is only the default
  * column family; keep kinds of data apart by prefixes of their keys. A database with further families gets no checkpoint and
  * no digest.
  *
@@ -52,13 +40,18 @@ import org.slf4j.LoggerFactory;
  */
 public abstract class RocksDbStateMachine<C, R extends @Nullable Object> implements DiskStateMachine<C, R> {
     private static final Logger LOG = LoggerFactory.getLogger(RocksDbStateMachine.class);
-    private static final long MIB = 1 << 20;
 
     /** RocksDB looks for free space every five seconds. */
     private static final int FULL_DISK_SECONDS = 30;
 
     private final Set<Pin> pins = ConcurrentHashMap.newKeySet();
-    private @Nullable Open open;
+    private @Nullable StateDatabase open;
+
+    /** Not volatile: a thread only compares it with itself, and sees its own writes. */
+    private @Nullable Thread applying;
+
+    /** Why the open database may differ from those of other members; null while it does not. */
+    private volatile @Nullable UncheckedIOException broken;
 
     /** Adds changes to a batch. */
     @FunctionalInterface
@@ -74,24 +67,24 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
         void write(RocksIterator rows, DataOutputStream out) throws IOException;
     }
 
-    private record Open(Path directory, Options options, RocksDB db) {}
-
-    /** The native objects of all machines, which live as long as the process. */
-    private static final class Shared {
-        static final LRUCache CACHE = new LRUCache(96 * MIB);
-        static final WriteBufferManager BUFFERS = new WriteBufferManager(48 * MIB, CACHE);
-        static final BloomFilter FILTER = new BloomFilter();
-        static final WriteOptions UNLOGGED = new WriteOptions().setDisableWAL(true);
-        static final ReadOptions UNCACHED = new ReadOptions().setFillCache(false);
-
-        /** Otherwise a flush waits for compactions first. */
-        static final FlushOptions AT_ONCE = new FlushOptions().setAllowWriteStall(true);
-    }
-
     /** A machine that is not open yet. */
     protected RocksDbStateMachine() {}
 
-    /** Changes the options before each opening. All files must stay in the database's directory. */
+    /**
+     * Changes the options before each opening. All files must stay in the database's directory.
+     *
+     * <p>Reads must not depend on when a member flushes or compacts, or on its clock. Therefore:
+     *
+     * <ul>
+     *   <li>With a prefix extractor, iterators still see all keys, unless their {@code ReadOptions} ask for one prefix.
+     *   <li>Updates in place and best-efforts recovery stay off, and paranoid checks stay on.
+     *   <li>A custom comparator turns off the default Bloom filter. Use a filter or blob files with it only if equal keys
+     *       have equal bytes.
+     *   <li>A compaction filter, FIFO compaction (with its TTL) and plain tables cannot be made safe, and cause a warning in the
+     *       log. With the first two, members hold different rows, so {@code apply} and {@link #digest} must ignore those that
+     *       may be gone; better delete rows with a command. With the last, a scan works only within one prefix.
+     * </ul>
+     */
     protected void configure(Options options) {}
 
     /** {@inheritDoc} An override calls this method first. */
@@ -102,42 +95,37 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
                     "the state machine is already open in " + open.directory + "; give each member its own");
         }
         NativeCode.load();
-        Options options = defaults();
-        try (Stream<Path> files = Files.list(directory)) {
-            configure(options.setCreateIfMissing(files.findAny().isEmpty()));
-            open = new Open(directory, options, RocksDB.open(options, directory.toString()));
+        try {
+            open = StateDatabase.open(directory, this::configure);
         } catch (RocksDBException e) {
             throw new IOException(explain(directory, e), e);
-        } finally {
-            if (open == null) {
-                options.close();
-            }
+        }
+        for (String hazard : open.options.hazards()) {
+            LOG.warn(
+                    "{}.configure sets {}. Members may give different answers, and their states may diverge; remove it",
+                    getClass().getName(),
+                    hazard);
         }
     }
 
-    private static Options defaults() {
-        return new Options()
-                // The applier waits for this much to be flushed at a checkpoint.
-                .setWriteBufferSize(16 * MIB)
-                .setWriteBufferManager(Shared.BUFFERS)
-                // Indexes and filters are cached in pieces, so memory does not grow with the state.
-                .setTableFormatConfig(new BlockBasedTableConfig()
-                        .setBlockCache(Shared.CACHE)
-                        .setFilterPolicy(Shared.FILTER)
-                        .setIndexType(IndexType.kTwoLevelIndexSearch)
-                        .setPartitionFilters(true)
-                        .setCacheIndexAndFilterBlocks(true))
-                // With these two, opening does not read from every file.
-                .setMaxOpenFiles(512)
-                .setSkipStatsUpdateOnDbOpen(true)
-                .setAvoidFlushDuringShutdown(true)
-                .setAllowFAllocate(false)
-                // Every checkpoint copies the manifest.
-                .setMaxManifestFileSize(MIB)
-                .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
-                .setMaxLogFileSize(MIB)
-                .setKeepLogFileNum(2)
-                .setStatsDumpPeriodSec(0);
+    /**
+     * {@inheritDoc} If the database fails meanwhile, this method throws that failure, whatever {@link #apply(Object)} has caught.
+     * An override has no such guard, and must let an {@link UncheckedIOException} pass.
+     */
+    @Override
+    public R apply(C command, EntryInfo entry) {
+        applying = Thread.currentThread();
+        R result;
+        try {
+            result = apply(command);
+        } catch (RuntimeException e) {
+            requireUnbroken();
+            throw e;
+        } finally {
+            applying = null;
+        }
+        requireUnbroken();
+        return result;
     }
 
     /** The value at a key, or null. */
@@ -151,20 +139,25 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
 
     /** Sets the value at a key. */
     protected final void put(byte[] key, byte[] value) {
-        change(db -> db.put(Shared.UNLOGGED, key, value));
+        change((db, options) -> db.put(options, key, value), (long) key.length + value.length);
     }
 
     /** Deletes the value at a key, if there is one. */
     protected final void delete(byte[] key) {
-        change(db -> db.delete(Shared.UNLOGGED, key));
+        change((db, options) -> db.delete(options, key), key.length);
     }
 
-    /** Writes several changes in one call, or those that only a batch offers, such as the deletion of a range. */
+    /**
+     * Writes several changes in one call, or those that only a batch offers, such as the deletion of a range. A single deletion
+     * is written as an ordinary one.
+     *
+     * @throws IllegalArgumentException if a range ends before it starts, or if the options do not allow a change, such as a merge
+     *     without a merge operator. Nothing was written then, on any member, so {@code apply} may refuse the command
+     */
     protected final synchronized void write(Changes changes) {
-        opened();
-        try (WriteBatch batch = new WriteBatch()) {
+        try (WriteBatch batch = new CheckedBatch(opened().options)) {
             changes.addTo(batch);
-            change(db -> db.write(Shared.UNLOGGED, batch));
+            change((db, options) -> db.write(options, batch), batch.getDataSize());
         } catch (RocksDBException e) {
             throw failed(e);
         }
@@ -172,7 +165,7 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
 
     /** Visits the keys from {@code first} on with their values, in ascending order, until the visitor returns false. */
     protected final synchronized void scan(byte[] first, BiPredicate<byte[], byte[]> visitor) {
-        try (RocksIterator rows = db().newIterator()) {
+        try (RocksIterator rows = opened().newScan()) {
             rows.seek(first);
             while (rows.isValid() && visitor.test(rows.key(), rows.value())) {
                 rows.next();
@@ -185,7 +178,8 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
 
     /**
      * The database, for what the other methods do not offer. Use it only within the current command or query, and close its
-     * iterators there: their use after the machine has closed crashes the JVM.
+     * iterators there: their use after the machine has closed crashes the JVM. Change rows only with the other methods: here
+     * nothing checks a batch, and one that RocksDB cannot insert stops the member at its next write.
      */
     protected final RocksDB db() {
         return opened().db;
@@ -213,61 +207,16 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
 
     @Override
     public final boolean neverChanges(String file) {
-        return file.endsWith(".sst") || file.endsWith(".blob");
+        return StateDatabase.neverChanges(file);
     }
 
-    // RocksDB's own Checkpoint would sync on the applier, and fails where the system refuses a link with EPERM.
     @Override
     public synchronized void checkpoint(Path target) throws IOException {
-        Open now = opened();
+        StateDatabase database = opened();
         try {
-            // A failed flush would make the database read-only.
-            long needed = 2 * now.db.getLongProperty("rocksdb.cur-size-all-mem-tables") + 4 * MIB;
-            long usable = now.directory.toFile().getUsableSpace();
-            if (usable < needed) {
-                throw new IOException("the disk of " + now.directory + " is full: " + usable
-                        + " bytes are free, and a checkpoint needs " + needed + ". Nothing is lost; free space");
-            }
-            now.db.flush(Shared.AT_ONCE);
-            now.db.disableFileDeletions();
-            try {
-                requireOneFamily(now);
-                linkFiles(now.directory, now.db.getLiveFiles(false), Files.createDirectories(target));
-            } finally {
-                now.db.enableFileDeletions();
-            }
+            database.checkpoint(target);
         } catch (RocksDBException e) {
-            throw new IOException(explain(now.directory, e), e);
-        }
-    }
-
-    private void linkFiles(Path directory, RocksDB.LiveFiles live, Path target) throws IOException {
-        for (String file : live.files) {
-            String name = file.substring(1); // Each begins with a slash.
-            Path from = directory.resolve(name);
-            Path to = target.resolve(name);
-            if (neverChanges(name)) {
-                try {
-                    Files.createLink(to, from);
-                } catch (IOException | UnsupportedOperationException noLinks) {
-                    Files.copy(from, to);
-                }
-            } else if (name.startsWith("MANIFEST-")) {
-                // Compactions go on: they append to the manifest, and may point CURRENT to a new one.
-                try (FileChannel copy = FileChannel.open(Files.copy(from, to), StandardOpenOption.WRITE)) {
-                    copy.truncate(live.manifestFileSize);
-                }
-                Files.writeString(target.resolve("CURRENT"), name + "\n");
-            }
-        }
-    }
-
-    private static void requireOneFamily(Open now) throws IOException, RocksDBException {
-        int families = RocksDB.listColumnFamilies(now.options, now.directory.toString())
-                .size();
-        if (families > 1) {
-            throw new IOException("the database in " + now.directory + " has " + families + " column families, but a"
-                    + " RocksDbStateMachine supports only the default one. Use prefixes of keys instead");
+            throw new IOException(explain(database.directory, e), e);
         }
     }
 
@@ -277,78 +226,90 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
         pins.forEach(Pin::close);
         synchronized (this) {
             if (open != null) {
-                open.db.close();
-                open.options.close();
+                open.close();
                 open = null;
+                broken = null;
             }
         }
     }
 
-    private synchronized Open opened() {
+    private synchronized StateDatabase opened() {
         if (open == null) {
             throw new IllegalStateException(
                     "the state machine is not open; use it only in apply and in the queries of Raft.read");
         }
+        requireUnbroken();
         return open;
     }
 
-    private interface Change {
-        void applyTo(RocksDB db) throws RocksDBException;
+    private void requireUnbroken() {
+        UncheckedIOException failure = broken;
+        if (failure != null) {
+            throw failure;
+        }
     }
 
     /** A database that is read-only for lack of space refuses a change as a whole, so it can be repeated. */
-    private synchronized void change(Change change) {
+    private synchronized void change(StateDatabase.Change change, long bytes) {
         for (int seconds = 0; ; seconds++) {
+            StateDatabase database = opened();
             try {
-                change.applyTo(db());
+                database.write(change, bytes);
                 return;
             } catch (RocksDBException e) {
-                if (!isDiskFull(e) || seconds == FULL_DISK_SECONDS) {
+                if (Statuses.isMisuse(e) && database.takesWrites()) {
                     throw failed(e);
+                }
+                if (!Statuses.isDiskFull(e) || seconds == FULL_DISK_SECONDS) {
+                    throw broke(database.directory, e);
                 }
                 if (seconds == 0) {
                     LOG.warn(
                             "the disk of {} is full; the member stops unless there is space within {} s",
-                            opened().directory,
+                            database.directory,
                             FULL_DISK_SECONDS);
                 }
                 try {
                     wait(1_000);
                 } catch (InterruptedException interrupted) {
                     Thread.currentThread().interrupt();
-                    throw failed(e);
+                    throw broke(database.directory, e);
                 }
             }
         }
     }
 
-    /** By the text, since a stalled write has another status and only quotes its cause. */
-    private static boolean isDiskFull(RocksDBException e) {
-        return String.valueOf(e.getMessage()).contains("No space left on device");
-    }
-
-    private static boolean hasCode(RocksDBException e, Status.Code code) {
-        return e.getStatus() != null && e.getStatus().getCode() == code;
-    }
-
-    private static boolean isMisuse(RocksDBException e) {
-        return hasCode(e, Status.Code.InvalidArgument) || hasCode(e, Status.Code.NotSupported);
-    }
-
+    /** For a call that has changed nothing. Outside a command it harms only its caller. */
     private RuntimeException failed(RocksDBException e) {
-        String text = explain(opened().directory, e);
-        return isMisuse(e) ? new IllegalArgumentException(text, e) : new UncheckedIOException(text, new IOException(e));
+        Path directory = opened().directory;
+        if (Statuses.isMisuse(e)) {
+            return new IllegalArgumentException(explain(directory, e), e);
+        }
+        return Thread.currentThread().equals(applying)
+                ? broke(directory, e)
+                : new UncheckedIOException(explain(directory, e), new IOException(e));
+    }
+
+    private UncheckedIOException broke(Path directory, RocksDBException e) {
+        String text = Statuses.isMisuse(e)
+                ? "RocksDB in " + directory
+                        + " takes no more writes, because it could not insert this one, or an earlier"
+                        + " one that was made with db() (" + e.getMessage() + "). Correct the state machine"
+                : explain(directory, e);
+        UncheckedIOException failure = new UncheckedIOException(text, new IOException(e));
+        broken = failure;
+        return failure;
     }
 
     private static String explain(Path directory, RocksDBException e) {
         String cause = " (" + e.getMessage() + "). ";
-        if (isMisuse(e)) {
+        if (Statuses.isMisuse(e)) {
             return "RocksDB in " + directory + " refuses a call or an option" + cause + "Correct the state machine";
         }
-        if (isDiskFull(e)) {
+        if (Statuses.isDiskFull(e)) {
             return "the disk of " + directory + " is full" + cause + "Free space";
         }
-        if (hasCode(e, Status.Code.Corruption)) {
+        if (Statuses.isDamage(e)) {
             return directory + " is damaged" + cause + "The checkpoint shares its files: remove this member, and let it"
                     + " join again with an empty directory";
         }
@@ -357,14 +318,14 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
 
     /** An iterator, which sees the rows as they were when it was made. */
     private final class Pin implements PinnedState {
-        private final Open database;
+        private final StateDatabase database;
         private final RowWriter writer;
         private final RocksIterator rows;
 
-        Pin(Open database, RowWriter writer) {
+        Pin(StateDatabase database, RowWriter writer) {
             this.database = database;
             this.writer = writer;
-            this.rows = database.db.newIterator(Shared.UNCACHED);
+            this.rows = database.newFullScan();
         }
 
         @Override
@@ -373,7 +334,7 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
                 throw new IOException("the pinned state of " + database.directory + " was closed");
             }
             try {
-                requireOneFamily(database);
+                database.requireOneFamily();
                 DataOutputStream data = new DataOutputStream(new BufferedOutputStream(out));
                 rows.seekToFirst();
                 writer.write(rows, data);
