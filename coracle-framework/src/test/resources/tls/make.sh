@@ -1,10 +1,10 @@
 #!/bin/sh
-# Writes the keys and certificates in this folder, with OpenSSL 3 and keytool. They are for tests only.
+# Writes the keys and certificates in this folder, with OpenSSL 3, NSS and keytool. They are for tests only.
 set -eu
 cd "$(dirname "$0")"
 tmp=$(mktemp -d)
 trap 'rm -r "$tmp"' EXIT
-rm -f ./*.jks ./*.p12
+rm -f ./*.jceks ./*.jks ./*.p12
 touch "$tmp/index"
 printf '%s\n' '[ca]' default_ca=ca "database=$tmp/index" "new_certs_dir=$tmp" rand_serial=yes "serial=$tmp/serial" \
     default_md=sha256 policy=policy '[policy]' commonName=supplied > "$tmp/conf"
@@ -79,4 +79,26 @@ keytool -importcert -noprompt -file authority.pem -keystore trust.p12 -storepass
 openssl pkcs12 -export -nokeys -in authority.pem -passout pass:secret -out no-keys.p12
 openssl crl2pkcs7 -nocrl -certfile authority.pem -certfile other.pem -out bundle.p7b
 openssl pkcs7 -in bundle.p7b -outform DER -out bundle.der
+
+openssl genpkey -algorithm rsa-pss -pkeyopt rsa_pss_keygen_md:sha384 -pkeyopt rsa_pss_keygen_mgf1_md:sha384 \
+    -pkeyopt rsa_pss_keygen_saltlen:48 -out pss.key
+openssl genpkey -algorithm ed448 -out ed448.key
+for name in pss ed448; do
+    openssl req -x509 -key $name.key -subj /CN=$name -days 34000 -addext basicConstraints=CA:FALSE -addext $names -out $name.pem
+done
+openssl req -x509 -newkey rsa-pss -pkeyopt rsa_pss_keygen_md:sha256 -noenc -subj /CN=mask -keyout - > pss-sha1.key
+openssl genpkey -algorithm x25519 -out x25519.key
+openssl pkey -in x25519.key -pubout -out "$tmp/public"
+openssl x509 -new -subj /CN=x25519 -key ec.key -force_pubkey "$tmp/public" >> x25519.key
+# These two have BER's indefinite lengths.
+echo | openssl cms -sign -signer member.pem -inkey ec.key -stream -outform DER -out streamed.p7b
+certutil -N -d "$tmp" --empty-password
+pk12util -d "$tmp" -i openssl.p12 -W secret
+pk12util -d "$tmp" -o nss.p12 -n member -W secret
+copy -destkeystore keytool.jceks -deststoretype JCEKS
+keytool -genseckey -keyalg AES -keysize 128 -alias other -keystore keytool.jceks -storepass secret -keypass another
+copy -destkeystore two-passwords.jks -deststoretype JKS -srcalias member -destkeypass another
+trust() { keytool -importcert -noprompt -file authority.pem -storepass changeit "$@"; }
+trust -keystore changeit.jks -storetype JKS
+trust -keystore changeit.p12 -J-Dkeystore.pkcs12.certProtectionAlgorithm=NONE
 rm intermediate.pem signing-host.pem

@@ -64,6 +64,10 @@ class KeyFormsTest {
         "no-password.p12, no-password.p12, authority.pem, ''",
         "keytool.p12, keytool.p12, trust.p12, secret",
         "keytool.jks, keytool.jks, trust.p12, secret",
+        "keytool.jceks, keytool.jceks, changeit.jks, secret",
+        "nss.p12, nss.p12, changeit.p12, secret",
+        "pss.pem, pss.key, pss.pem, ''",
+        "ed448.pem, ed448.key, ed448.pem, ''",
         "reversed.pem, reversed.pem, authority.pem, ''"
     })
     void asToolsWriteThem(String certificate, String key, String authorities, String password) throws Exception {

@@ -29,7 +29,9 @@ final class KeyDecryption {
             "2a864886f70d0208", "SHA224",
             "2a864886f70d0209", "SHA256",
             "2a864886f70d020a", "SHA384",
-            "2a864886f70d020b", "SHA512");
+            "2a864886f70d020b", "SHA512",
+            "2a864886f70d020c", "SHA512/224",
+            "2a864886f70d020d", "SHA512/256");
 
     private static final List<Scheme> SCHEMES = List.of(
             new Scheme("2a864886f70d0307", "DES-EDE3-CBC", "DESede", 24),
@@ -81,7 +83,7 @@ final class KeyDecryption {
         byte[] last = inputs.get(inputs.size() - 1);
         String digest = inputs.size() > 2 && last.length > 1 ? DIGESTS.get(oid(Der.split(last, 1))) : "SHA1";
         if (digest == null) {
-            throw new NoSuchAlgorithmException("the digest must be SHA-1, SHA-224, SHA-256, SHA-384 or SHA-512");
+            throw new NoSuchAlgorithmException("the digest must be SHA-1 or one of SHA-2");
         }
         int iterations = new BigInteger(inputs.get(1)).intValue();
         SecretKey key = SecretKeyFactory.getInstance("PBKDF2WithHmac" + digest)

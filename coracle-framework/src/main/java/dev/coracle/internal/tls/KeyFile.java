@@ -10,34 +10,32 @@ import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.KeyStoreException;
 import java.security.NoSuchAlgorithmException;
-import java.security.PrivateKey;
 import java.security.UnrecoverableKeyException;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Base64;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The certificates and the private key in one file: PEM (RFC 7468), DER, PKCS #7, PKCS #12 or JKS. Unusable contents cause an
+ * The certificates and the private key in one file: PEM (RFC 7468), DER, PKCS #7, PkiPath, PKCS #12, JKS or JCEKS. Unusable contents cause an
  * {@link IllegalArgumentException} that names the file.
  */
 final class KeyFile {
     private static final Pattern BLOCK =
-            Pattern.compile("-----BEGIN ([A-Za-z0-9 ]+)-----(.*?)-----END \\1-----", Pattern.DOTALL);
+            Pattern.compile("-----BEGIN ([A-Za-z0-9 .#]+)-----(.*?)-----END \\1-----", Pattern.DOTALL);
     private static final Pattern DEK_INFO = Pattern.compile("DEK-Info: *([\\w-]+),(\\p{XDigit}+)");
     private static final int JKS_MAGIC = 0xfeedfeed;
-
-    /** The object identifier with which a PKCS #7 bundle begins. */
-    private static final byte[] SIGNED_DATA = HexFormat.of().parseHex("2a864886f70d010702");
+    private static final int JCEKS_MAGIC = 0xcececece;
 
     private static final String CERTIFICATE = "CERTIFICATE";
     private static final String KEY = "PRIVATE KEY";
@@ -58,6 +56,9 @@ final class KeyFile {
     /** Whether this is a key store with several keys, which have no order. */
     private boolean ambiguous;
 
+    /** Why a key store's key was left out; null if none was. Its certificates may be all that is wanted. */
+    private @Nullable String locked;
+
     /** Parses a file's bytes. The password is empty if none was given. */
     KeyFile(Path path, byte[] bytes, String password) {
         this.path = path;
@@ -67,17 +68,16 @@ final class KeyFile {
         int end = 0;
         try {
             for (Matcher matcher = BLOCK.matcher(text); matcher.find(); end = matcher.end()) {
-                if (matcher.group(1).equals("PKCS7")) {
-                    addCertificates(Base64.getMimeDecoder().decode(matcher.group(2)));
-                } else {
-                    blocks.add(new Block(matcher.group(1), matcher.group(2)));
-                }
+                addPem(matcher.group(1), matcher.group(2));
             }
             if (blocks.isEmpty() && bytes.length > Integer.BYTES) {
                 addBinary(bytes);
             }
         } catch (IOException | GeneralSecurityException | RuntimeException e) {
             throw invalid("holds no certificates or keys that can be read: " + explain(e));
+        } catch (StackOverflowError e) {
+            // The JDK's reader of BER is recursive.
+            throw invalid("holds elements that are nested too deeply for certificates or keys");
         }
         truncated = text.indexOf("-----BEGIN", end) >= 0;
     }
@@ -93,51 +93,111 @@ final class KeyFile {
                 : "it is damaged (" + failure + ")";
     }
 
+    /** As in the JDK, certificates count under any label: Windows, for one, calls a PKCS #7 bundle a CERTIFICATE. */
+    private void addPem(String label, String body) throws CertificateException {
+        try {
+            if (!label.endsWith(KEY)) {
+                addCertificates(Base64.getMimeDecoder().decode(body));
+                return;
+            }
+        } catch (CertificateException | RuntimeException e) {
+            if (label.equals("PKCS7")) {
+                throw e;
+            }
+        }
+        blocks.add(new Block(label, body));
+    }
+
     private void addBinary(byte[] bytes) throws IOException, GeneralSecurityException {
-        if (ByteBuffer.wrap(bytes).getInt() == JKS_MAGIC) {
-            addStore("JKS", bytes);
+        int magic = ByteBuffer.wrap(bytes).getInt();
+        if (magic == JKS_MAGIC || magic == JCEKS_MAGIC) {
+            addStore(magic == JKS_MAGIC ? "JKS" : "JCEKS", bytes);
         } else if (bytes[0] == Der.SEQUENCE) {
-            // PKCS #12 begins with version 3, and plain keys with version 0 or 1. The others have no version here.
-            List<byte[]> fields = Der.fields(bytes, 2);
-            if (Arrays.equals(fields.get(0), SIGNED_DATA)) {
+            try {
                 addCertificates(bytes);
-            } else if (fields.get(0).length != 1) {
-                add(fields.size() == 2 ? ENCRYPTED_KEY : CERTIFICATE, bytes);
-            } else if (fields.get(0)[0] == 3) {
-                addStore("PKCS12", bytes);
-            } else {
-                add(KEY, bytes);
+            } catch (CertificateException | RuntimeException none) {
+                addSequence(Der.first(bytes));
             }
         }
     }
 
-    private void addCertificates(byte[] bundle) throws CertificateException {
-        for (Certificate one :
-                CertificateFactory.getInstance("X.509").generateCertificates(new ByteArrayInputStream(bundle))) {
+    /** PKCS #12 begins with version 3, and plain keys with version 0 or 1. The others have no version here. */
+    private void addSequence(byte[] bytes) throws IOException, GeneralSecurityException {
+        List<byte[]> fields = Der.fields(bytes, 2);
+        if (fields.get(0).length != 1) {
+            add(fields.size() == 2 ? ENCRYPTED_KEY : CERTIFICATE, bytes);
+        } else if (fields.get(0)[0] == 3) {
+            addStore("PKCS12", bytes);
+        } else {
+            add(KEY, bytes);
+        }
+    }
+
+    /** Adds at least one certificate, or throws and adds none. */
+    private void addCertificates(byte[] bytes) throws CertificateException {
+        CertificateFactory factory = CertificateFactory.getInstance("X.509");
+        Collection<? extends Certificate> found;
+        try {
+            found = factory.generateCertificates(new ByteArrayInputStream(bytes));
+        } catch (CertificateException e) {
+            found = factory.generateCertPath(new ByteArrayInputStream(bytes), "PkiPath")
+                    .getCertificates();
+        }
+        if (found.isEmpty()) {
+            throw new CertificateException("a bundle has no certificates");
+        }
+        for (Certificate one : found) {
             add(CERTIFICATE, one.getEncoded());
         }
     }
 
+    /** There is one password for all files, so a store that has none, or another, is read as far as it can be without it. */
     private void addStore(String type, byte[] bytes) throws IOException, GeneralSecurityException {
+        try {
+            addEntries(type, bytes, password.toCharArray(), password);
+        } catch (IOException refused) {
+            if (!(refused.getCause() instanceof UnrecoverableKeyException)) {
+                throw refused;
+            }
+            try {
+                addEntries(type, bytes, new char[0], "");
+            } catch (IOException notEmpty) {
+                addEntries(type, bytes, null, password);
+            }
+            if (blocks.isEmpty()) {
+                throw refused;
+            }
+        }
+        if (blocks.isEmpty() && locked == null) {
+            throw new KeyStoreException(
+                    "Java ignores a key store's unencrypted keys, and authorities that are not marked"
+                            + " as trusted. Convert it to PEM with openssl pkcs12");
+        }
+    }
+
+    /** Without a store password, the JDK checks no checksum and skips encrypted certificates. */
+    private void addEntries(String type, byte[] bytes, char @Nullable [] storePassword, String keyPassword)
+            throws IOException, GeneralSecurityException {
         KeyStore store = KeyStore.getInstance(type);
-        store.load(new ByteArrayInputStream(bytes), password.toCharArray());
+        store.load(new ByteArrayInputStream(bytes), storePassword);
+        int keys = 0;
         for (String alias : Collections.list(store.aliases())) {
             if (store.isCertificateEntry(alias)) {
                 add(AUTHORITY, store.getCertificate(alias).getEncoded());
-            } else if (store.getKey(alias, password.toCharArray()) instanceof PrivateKey key) {
-                add(KEY, key.getEncoded());
+            } else if (!store.entryInstanceOf(alias, KeyStore.SecretKeyEntry.class)) {
+                keys++;
+                try {
+                    add(KEY, store.getKey(alias, keyPassword.toCharArray()).getEncoded());
+                } catch (UnrecoverableKeyException e) {
+                    locked = explain(e);
+                }
                 for (Certificate link :
                         Objects.requireNonNullElse(store.getCertificateChain(alias), new Certificate[0])) {
                     add(CERTIFICATE, link.getEncoded());
                 }
             }
         }
-        if (blocks.isEmpty()) {
-            throw new KeyStoreException(
-                    "Java ignores a key store's unencrypted keys, and authorities that are not marked"
-                            + " as trusted. Convert it to PEM with openssl pkcs12");
-        }
-        ambiguous = blocks(KEY).size() > 1;
+        ambiguous = keys > 1;
     }
 
     private void add(String label, byte[] bytes) {
@@ -186,6 +246,9 @@ final class KeyFile {
 
     /** The first private key, decrypted: PKCS #8, PKCS #1 or SEC1. */
     byte[] key() {
+        if (locked != null) {
+            throw invalid("holds an encrypted key: " + locked);
+        }
         if (blocks(KEY).isEmpty()) {
             throw invalid("holds no private key that can be read"
                     + (blocks.isEmpty() ? "" : "; it has " + blocks.get(0).label)
@@ -205,6 +268,8 @@ final class KeyFile {
                         header.group(1), HexFormat.of().parseHex(header.group(2)), bytes, password);
             } else if (encrypted) {
                 bytes = KeyDecryption.pkcs8(bytes, password);
+            } else {
+                bytes = Der.first(bytes);
             }
             // A wrong password yields valid padding once in 256 times, so check the structure too.
             Der.fields(bytes, 2);

@@ -3,15 +3,21 @@ package dev.coracle.internal.tls;
 import io.grpc.util.AdvancedTlsX509KeyManager;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
+import java.security.InvalidKeyException;
+import java.security.Key;
 import java.security.KeyFactory;
 import java.security.KeyPairGenerator;
+import java.security.MessageDigest;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.Signature;
 import java.security.cert.X509Certificate;
 import java.security.interfaces.ECPublicKey;
+import java.security.interfaces.RSAKey;
 import java.security.spec.InvalidKeySpecException;
+import java.security.spec.MGF1ParameterSpec;
 import java.security.spec.PKCS8EncodedKeySpec;
+import java.security.spec.PSSParameterSpec;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -37,17 +43,21 @@ final class KeyPairs {
     /** Creates a manager that presents the key's certificate, followed by the others. */
     static X509ExtendedKeyManager manager(KeyFile keyFile, List<X509Certificate> certificates) {
         byte[] encoded = keyFile.key();
-        boolean decoded = false;
+        String problem =
+                "holds no " + certificates.get(0).getPublicKey().getAlgorithm() + " key, as the certificate needs";
         for (X509Certificate certificate : certificates) {
             PrivateKey key = decode(encoded, certificate.getPublicKey());
-            decoded |= key != null;
-            if (key != null && matches(key, certificate.getPublicKey())) {
-                // Certificates outside the path are sent too: a peer may trust a cross-signed one.
-                Set<X509Certificate> chain = new LinkedHashSet<>(Chains.path(certificate, certificates, List.of()));
-                chain.addAll(certificates);
-                AdvancedTlsX509KeyManager manager = new AdvancedTlsX509KeyManager();
-                manager.updateIdentityCredentials(chain.toArray(X509Certificate[]::new), key);
-                return manager;
+            if (key == null) {
+                continue;
+            }
+            try {
+                if (matches(key, certificate.getPublicKey())) {
+                    return manager(key, certificate, certificates);
+                }
+                problem = "holds a key that does not match " + Chains.describe(certificates.get(0));
+            } catch (GeneralSecurityException | RuntimeException e) {
+                problem = "holds a key of the type " + key.getAlgorithm() + " with which TLS cannot sign: "
+                        + e.getMessage() + ". Use a plain RSA, EC or EdDSA key";
             }
         }
         X509Certificate first = certificates.get(0);
@@ -55,10 +65,17 @@ final class KeyPairs {
             throw keyFile.invalid("cannot be used: " + Chains.describe(first) + " has the curve " + ec.getParams()
                     + ", which this JDK does not support; use P-256, P-384 or P-521");
         }
-        throw keyFile.invalid(
-                decoded
-                        ? "holds a key that does not match " + Chains.describe(first)
-                        : "holds no " + first.getPublicKey().getAlgorithm() + " key, as the certificate needs");
+        throw keyFile.invalid(problem);
+    }
+
+    private static X509ExtendedKeyManager manager(
+            PrivateKey key, X509Certificate certificate, List<X509Certificate> certificates) {
+        // Certificates outside the path are sent too: a peer may trust a cross-signed one.
+        Set<X509Certificate> chain = new LinkedHashSet<>(Chains.path(certificate, certificates, List.of()));
+        chain.addAll(certificates);
+        AdvancedTlsX509KeyManager manager = new AdvancedTlsX509KeyManager();
+        manager.updateIdentityCredentials(chain.toArray(X509Certificate[]::new), key);
+        return manager;
     }
 
     private static boolean isSupported(ECPublicKey key) {
@@ -91,17 +108,18 @@ final class KeyPairs {
         }
     }
 
-    private static boolean matches(PrivateKey key, PublicKey publicKey) {
+    /** Whether the public key verifies what the private one signs. Throws if that cannot sign at all. */
+    private static boolean matches(PrivateKey key, PublicKey publicKey) throws GeneralSecurityException {
+        Signature signature = switch (key.getAlgorithm()) {
+            case "RSA", "RSASSA-PSS" -> rsaSignature(key, publicKey);
+            case "EC" -> Signature.getInstance("SHA256withECDSA");
+            case "DSA" -> throw new InvalidKeyException("HTTP/2 has no cipher suite for it");
+            default -> Signature.getInstance(key.getAlgorithm());
+        };
+        signature.initSign(key);
+        signature.update((byte) 1);
+        byte[] signed = signature.sign();
         try {
-            Signature signature = Signature.getInstance(
-                    switch (key.getAlgorithm()) {
-                        case "RSA", "RSASSA-PSS" -> "SHA256withRSA";
-                        case "EC" -> "SHA256withECDSA";
-                        default -> key.getAlgorithm();
-                    });
-            signature.initSign(key);
-            signature.update((byte) 1);
-            byte[] signed = signature.sign();
             signature.initVerify(publicKey);
             signature.update((byte) 1);
             return signature.verify(signed);
@@ -109,5 +127,27 @@ final class KeyPairs {
             // For example, the keys differ in size or curve.
             return false;
         }
+    }
+
+    /** A key that is restricted to PSS signs and verifies only with its own parameters. */
+    private static Signature rsaSignature(Key... halves) throws GeneralSecurityException {
+        for (Key half : halves) {
+            if (half instanceof RSAKey rsa && rsa.getParams() instanceof PSSParameterSpec pss) {
+                // RFC 8446 §4.2.3.
+                String digest = pss.getDigestAlgorithm();
+                if (!(Set.of("SHA-256", "SHA-384", "SHA-512").contains(digest)
+                        && pss.getMGFParameters() instanceof MGF1ParameterSpec mask
+                        && mask.getDigestAlgorithm().equals(digest)
+                        && pss.getSaltLength()
+                                <= MessageDigest.getInstance(digest).getDigestLength())) {
+                    throw new InvalidKeyException("it is restricted to " + pss + ", but needs SHA-256, SHA-384 or"
+                            + " SHA-512, the same digest for MGF1, and no longer salt than the digest");
+                }
+                Signature signature = Signature.getInstance("RSASSA-PSS");
+                signature.setParameter(pss);
+                return signature;
+            }
+        }
+        return Signature.getInstance("SHA256withRSA");
     }
 }
