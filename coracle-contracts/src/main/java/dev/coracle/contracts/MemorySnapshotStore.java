@@ -98,4 +98,9 @@ public class MemorySnapshotStore implements SnapshotStore {
                 .skip(keep)
                 .forEach(stored::remove);
     }
+
+    @Override
+    public void delete(long group, EntryId id) {
+        stored.remove(id);
+    }
 }

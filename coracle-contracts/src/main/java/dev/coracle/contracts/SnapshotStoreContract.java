@@ -138,4 +138,19 @@ public abstract class SnapshotStoreContract {
         store.purge(GROUP, new EntryId(3, 12), 2);
         assertThat(store.list(GROUP)).hasSize(3);
     }
+
+    @Test
+    void aDeletedOneIsGoneButStaysReadable() throws StorageException, IOException {
+        Samples.save(store, GROUP, snapshot(5, 2), new byte[] {1});
+        Samples.save(store, GROUP, snapshot(9, 2), new byte[] {2});
+        EntryId newer = new EntryId(2, 9);
+
+        try (Source reading = store.open(GROUP, newer)) {
+            store.delete(GROUP, newer);
+            store.delete(GROUP, newer);
+
+            assertThat(store.list(GROUP)).containsExactly(new EntryId(2, 5));
+            assertThat(reading.data().readAllBytes()).containsExactly(2);
+        }
+    }
 }

@@ -24,11 +24,21 @@ final class Inbox implements Transport.Inbound {
     /** From how many nodes notes are kept until the loop's next turn. */
     private static final int MOST_NOTES = 64;
 
+    /** How many messages of stored snapshots may wait. A transport receives only a few at once. */
+    private static final int MOST_SNAPSHOTS = 64;
+
+    /** The message of a snapshot that a transport has stored. The core must not see one that is refused. */
+    record Arrival(Message.InstallSnapshot message, boolean refused) {}
+
     private final long group;
     private final long id;
     private final long maxBytes;
     private final Lifecycle lifecycle;
     private final MpscAtomicArrayQueue<Message> messages;
+
+    /** Apart from the other messages, so that a full queue costs no transfer and leaves no snapshot unaccounted for. */
+    private final MpscAtomicArrayQueue<Arrival> snapshots = new MpscAtomicArrayQueue<>(MOST_SNAPSHOTS);
+
     private final AtomicLong bytes = new AtomicLong();
     private final AtomicLong refused = new AtomicLong();
 
@@ -84,9 +94,16 @@ final class Inbox implements Transport.Inbound {
         if (fault != null) {
             refused.incrementAndGet();
             LOGGER.warn("node {} refuses {} from {}: {}", id, message.type(), message.from(), fault);
-            return true;
         }
         if (lifecycle.hasStopped()) {
+            return true;
+        }
+        if (message instanceof Message.InstallSnapshot install
+                && messageGroup == group
+                && !install.snapshot().isEmpty()) {
+            return snapshots.offer(new Arrival(install, fault != null));
+        }
+        if (fault != null) {
             return true;
         }
         int size = size(message);
@@ -149,6 +166,12 @@ final class Inbox implements Transport.Inbound {
             bytes.addAndGet(-size(message));
         }
         return message;
+    }
+
+    /** The next snapshot, or null. Called by the loop. */
+    @Nullable
+    Arrival pollSnapshot() {
+        return snapshots.poll();
     }
 
     /** The next report on a peer, or null. Called by the loop. */
@@ -226,7 +249,7 @@ final class Inbox implements Transport.Inbound {
     }
 
     private static int size(Message message) {
-        long size = (long) OVERHEAD_BYTES + message.snapshot().data().length();
+        long size = OVERHEAD_BYTES;
         List<Entry> entries = message.entries();
         for (int i = 0; i < entries.size(); i++) {
             size += entries.get(i).encodedSize();

@@ -77,6 +77,8 @@ final class Loop extends NodeAgent {
     private final CommittedEntries committed;
     private final ApplierQueue applier;
     private final SnapshotCycle snapshots;
+    private final SnapshotCleanup cleanup;
+    private final BooleanSupplier demandForRoom;
     private final BooleanSupplier reserveSnapshot;
     private final LongSupplier snapshotFileBytes;
     private final Compaction compaction;
@@ -125,6 +127,8 @@ final class Loop extends NodeAgent {
             RequestQueue requests,
             Channels channels,
             ApplierActivity activity,
+            SnapshotCleanup cleanup,
+            BooleanSupplier demandForRoom,
             BooleanSupplier reserveSnapshot,
             LongSupplier snapshotFileBytes,
             Supplier<@Nullable String> snapshotFault,
@@ -156,6 +160,8 @@ final class Loop extends NodeAgent {
         this.committed = new CommittedEntries(writes);
         this.applier = new ApplierQueue(channels);
         this.snapshots = new SnapshotCycle(config, recovered);
+        this.cleanup = cleanup;
+        this.demandForRoom = demandForRoom;
         this.reserveSnapshot = reserveSnapshot;
         this.snapshotFileBytes = snapshotFileBytes;
         this.compaction = new Compaction(config, raw, log, store, ticks, channels);
@@ -222,6 +228,7 @@ final class Loop extends NodeAgent {
             reads.askAgain();
         }
         work += handleReadies();
+        beginCleaning();
         beginSnapshot(nowNanos);
         compaction.compact();
         if (applier.changesMembers()) {
@@ -286,7 +293,7 @@ final class Loop extends NodeAgent {
             // Not the sum: both count the files that were copied.
             compaction.snapshotAdvanced(Math.max(snapshots.writtenBytes(), snapshotFileBytes.getAsLong()));
         }
-        purge(snapshot);
+        cleanup.onInUse(snapshot.id());
         endSnapshot(null, snapshot);
     }
 
@@ -301,7 +308,7 @@ final class Loop extends NodeAgent {
                 applierReads.reads().forEach(open::forget);
             } else if (done instanceof ApplyWork.Restore restore) {
                 standing.appliedTo(restore.snapshot().index());
-                purge(restore.snapshot());
+                cleanup.onInUse(restore.snapshot().id());
             } else if (done instanceof ApplyWork.Pin pin) {
                 onPinned(pin);
             }
@@ -346,13 +353,20 @@ final class Loop extends NodeAgent {
             return 0;
         }
         SnapshotWork.Result result = channels.snapshotsWritten.poll();
-        if (result == null) {
-            return 0;
+        if (result instanceof SnapshotWork.Outcome outcome) {
+            onSnapshotOutcome(outcome);
+        } else if (result instanceof SnapshotWork.Cleaned cleaned) {
+            cleanup.finish(cleaned);
         }
+        return result == null ? 0 : 1;
+    }
+
+    private void onSnapshotOutcome(SnapshotWork.Outcome result) {
         SnapshotMetadata snapshot = result.snapshot();
         if (snapshot.index() < snapshots.newest().index()) {
             // A leader's snapshot came in meanwhile. It answers the requests once it is recorded.
             snapshots.cancel();
+            cleanup.onStored(snapshot.id());
         } else if (result instanceof SnapshotWork.Written written) {
             onSnapshotWritten(written);
         } else if (result instanceof SnapshotWork.Verified verified && verified.readable()) {
@@ -363,7 +377,6 @@ final class Loop extends NodeAgent {
                 commitWatch.probe();
             }
         }
-        return 1;
     }
 
     private void onSnapshotWritten(SnapshotWork.Written written) {
@@ -371,10 +384,11 @@ final class Loop extends NodeAgent {
         if (written.failure() != null) {
             endSnapshot("it could not be written: " + written.failure(), snapshot);
         } else if (snapshot.index() == snapshots.newest().index()) {
-            // It replaces an unreadable file, whose record is in the log already.
+            // It replaces a file whose record is in the log already.
             endSnapshot(null, snapshot);
         } else {
             snapshots.advanceTo(snapshot, written.bytes());
+            cleanup.onRecorded(snapshot.id());
             writes.add(snapshot);
         }
     }
@@ -387,13 +401,6 @@ final class Loop extends NodeAgent {
                 request.fail(Failure.of(Failure.Kind.SNAPSHOT_FAILED, failure));
             }
             open.forget(request);
-        }
-    }
-
-    /** Asks for old snapshots to be deleted; if the writer has too much to do, the next time will do as well. */
-    private void purge(SnapshotMetadata newest) {
-        if (channels.snapshotWork.size() < channels.snapshotWork.capacity() - 1) {
-            handToSnapshotWriter(new SnapshotWork.Purge(newest.id()));
         }
     }
 
@@ -425,6 +432,9 @@ final class Loop extends NodeAgent {
                 // Else it would campaign, and could not make its vote durable.
                 raw.tick();
             }
+        }
+        if (demandForRoom.getAsBoolean()) {
+            snapshots.renew();
         }
         writes.addPostponed();
         handover.check();
@@ -476,7 +486,7 @@ final class Loop extends NodeAgent {
         }
         boolean heard = false;
         for (int i = 0; i < TURN_LIMIT; i++) {
-            Message message = inbox.poll();
+            Message message = nextMessage();
             if (message == null) {
                 break;
             }
@@ -507,6 +517,11 @@ final class Loop extends NodeAgent {
             failover.leaderHeard(turnNanos);
         }
         return count;
+    }
+
+    private @Nullable Message nextMessage() {
+        Message snapshot = cleanup.nextMessage(inbox);
+        return snapshot == null ? inbox.poll() : snapshot;
     }
 
     /** Answers another node's question from the lease, if there is one. */
@@ -683,6 +698,7 @@ final class Loop extends NodeAgent {
         if (ready.softState() != null) {
             if (!standing.leads()) {
                 log.forgetFetched();
+                transport.cancelSnapshots(group);
             }
             if (standing.knowsLeader()) {
                 reads.leaderChanged();
@@ -699,6 +715,7 @@ final class Loop extends NodeAgent {
             if (message instanceof Message.StorageAppend append) {
                 if (!append.snapshot().isEmpty()) {
                     snapshots.receive(append.snapshot().metadata());
+                    cleanup.onRecorded(append.snapshot().metadata().id());
                     observer.onSnapshotReceived(standing.leader());
                 }
                 if (writes.postpone(append)) {
@@ -713,7 +730,7 @@ final class Loop extends NodeAgent {
                 // Its receiver would ignore a snapshot that does not know it, and wait for ever.
                 raw.reportSnapshot(install.to(), true);
                 snapshots.demand();
-            } else {
+            } else if (!isQuestionOfAnother(message)) {
                 if (message instanceof Message.TimeoutNow) {
                     lease.end(message.term());
                 }
@@ -724,6 +741,11 @@ final class Loop extends NodeAgent {
             }
         }
         reads.queueReached();
+    }
+
+    /** A follower's core passes these on, but a connection speaks for one node. The asker repeats it to the new leader. */
+    private boolean isQuestionOfAnother(Message message) {
+        return message instanceof Message.ReadIndex && message.from() != id;
     }
 
     private static boolean isTooOldFor(Message.InstallSnapshot install) {
@@ -802,6 +824,14 @@ final class Loop extends NodeAgent {
         return new ApplyWork.Change(null, ConfState.EMPTY);
     }
 
+    private void beginCleaning() {
+        // Else a stored snapshot may yet be recorded: one that the core has accepted, or this node's own of the same
+        // id.
+        if (cleanup.isDue() && !raw.hasReady() && !snapshots.isUnderWay()) {
+            handToSnapshotWriter(cleanup.begin());
+        }
+    }
+
     private void beginSnapshot(long nowNanos) {
         long index = applier.lastIndex();
         boolean requested = snapshots.isRequested(index);
@@ -811,7 +841,7 @@ final class Loop extends NodeAgent {
             // A leader's is on its way into the log.
             return;
         }
-        if (due && (index > newest.index() || snapshots.isUnreadable())) {
+        if (due && (index > newest.index() || snapshots.isObsolete())) {
             if (reserveSnapshot.getAsBoolean()) {
                 snapshots.begin();
                 applier.add(new ApplyWork.Pin());

@@ -106,6 +106,11 @@ public final class MemorySnapshotStore implements SnapshotStore {
         }
     }
 
+    @Override
+    public void delete(long group, EntryId id) {
+        stored.remove(new Key(group, id));
+    }
+
     /** What is written, in pieces that are never copied. */
     private static final class Chunks extends OutputStream {
         private final List<byte[]> full = new ArrayList<>();

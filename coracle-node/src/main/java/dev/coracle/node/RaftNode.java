@@ -85,6 +85,12 @@ public final class RaftNode implements AutoCloseable {
         var fetched = new SpscAtomicArrayQueue<FetchWork>(StoredLog.FETCH_CAPACITY);
         entryReader = new EntryReader(config, log, fetches, fetched, lifecycle, this::wakeLoop);
         StoredLog stored = Recovery.recover(config, log, fetches, entryReader::wake, lifecycle);
+        SnapshotCleanup cleanup = new SnapshotCleanup(config);
+        try {
+            cleanup.recover(snapshots, config.group, stored);
+        } catch (StorageException e) {
+            lifecycle.fail(e);
+        }
         RawNode raw = new RawNode(coreConfig(config, stored, random, codec));
         if (!config.bootstrap.isEmpty() && stored.lastIndex() == 0) {
             raw.bootstrap(config.bootstrap);
@@ -125,6 +131,8 @@ public final class RaftNode implements AutoCloseable {
                 requests,
                 channels,
                 applier.activity(),
+                cleanup,
+                () -> snapshots.takeDemandForRoom(config.group),
                 stateMachine::reserveSnapshot,
                 stateMachine::snapshotFileBytes,
                 stateMachine::snapshotFault,

@@ -43,8 +43,8 @@ final class SnapshotCycle {
     /** The newest snapshot that the log knows or will know once all writes that are queued are done. */
     private SnapshotMetadata newest;
 
-    /** Whether the newest snapshot could not be read, so that it is written again even if nothing was applied since. */
-    private boolean unreadable;
+    /** Whether the newest snapshot is unreadable or wastes room, so that it is replaced even if nothing was applied since. */
+    private boolean obsolete;
 
     /** Whether a transfer has failed since the last snapshot or check, and when the check for it is due. */
     private boolean suspected;
@@ -86,7 +86,7 @@ final class SnapshotCycle {
             timed = true;
             sinceNanos = nowNanos;
         }
-        boolean wanted = demanded || unreadable;
+        boolean wanted = demanded || obsolete;
         boolean late = everyNanos > 0 && entriesSince > 0 && nowNanos - sinceNanos >= everyNanos;
         boolean much = (entriesSince >= everyEntries && (exactEntries || hasGrown()))
                 || (bytesSince >= everyBytes && (exactBytes || hasGrown()));
@@ -118,11 +118,16 @@ final class SnapshotCycle {
     /** Ends a check that failed. The requests wait for the replacement. */
     void checkFailed() {
         underWay = false;
-        unreadable = true;
+        obsolete = true;
     }
 
-    boolean isUnreadable() {
-        return unreadable;
+    /** Makes one due even if nothing was applied since the newest, unless one is under way. */
+    void renew() {
+        obsolete |= !underWay;
+    }
+
+    boolean isObsolete() {
+        return obsolete;
     }
 
     /** Tells whether the log has grown by enough of what the next snapshot will take. */
@@ -139,7 +144,7 @@ final class SnapshotCycle {
         underWay = true;
         demanded = false;
         suspected = false;
-        unreadable = false;
+        obsolete = false;
         startCounting();
     }
 
@@ -153,7 +158,7 @@ final class SnapshotCycle {
     void receive(SnapshotMetadata snapshot) {
         newest = snapshot;
         writtenBytes = 0;
-        unreadable = false;
+        obsolete = false;
         startCounting();
     }
 

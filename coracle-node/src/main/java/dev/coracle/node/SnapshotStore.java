@@ -60,4 +60,18 @@ public interface SnapshotStore {
 
     /** Deletes all but the newest {@code keep} snapshots up to {@code newest}; what is being read stays readable. */
     void purge(long group, EntryId newest, int keep) throws StorageException;
+
+    /**
+     * Deletes a snapshot that the log does not record, if it is there; what is being read stays readable. By default it stays
+     * until it is purged.
+     */
+    default void delete(long group, EntryId id) throws StorageException {}
+
+    /**
+     * Tells whether a snapshot was refused, since the last call, for lack of room that a new snapshot of this node would
+     * free. The node then takes one. Called by the loop, so it must not block.
+     */
+    default boolean takeDemandForRoom(long group) {
+        return false;
+    }
 }

@@ -1,6 +1,7 @@
 package dev.coracle.node;
 
 import dev.coracle.raft.Check;
+import dev.coracle.raft.EntryId;
 import dev.coracle.raft.SnapshotMetadata;
 import java.io.FilterOutputStream;
 import java.io.IOException;
@@ -9,7 +10,7 @@ import org.jctools.queues.atomic.SpscAtomicArrayQueue;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Writes pinned states to the snapshot store, which may take long, verifies snapshots, and purges old ones. */
+/** Writes pinned states to the snapshot store, which may take long, verifies snapshots, and deletes those that are not needed. */
 final class SnapshotWriter extends ApplicationAgent {
     private static final Logger LOGGER = LoggerFactory.getLogger(RaftNode.class);
 
@@ -53,15 +54,25 @@ final class SnapshotWriter extends ApplicationAgent {
             }
         } else if (next instanceof SnapshotWork.Verify verify) {
             report(new SnapshotWork.Verified(verify.snapshot(), isReadable(verify.snapshot())));
-        } else if (next instanceof SnapshotWork.Purge purge) {
-            long begin = clock.nanoTime();
-            synchronized (this) {
-                requireNotAbandoned();
-                store.purge(group, purge.newest(), kept);
-            }
-            observer.onSnapshotsPurged(clock.nanoTime() - begin);
+        } else if (next instanceof SnapshotWork.Clean clean) {
+            report(clean(clean));
         }
         return 1;
+    }
+
+    private synchronized SnapshotWork.Cleaned clean(SnapshotWork.Clean work) throws StorageException {
+        requireNotAbandoned();
+        for (EntryId id : work.unrecorded()) {
+            LOGGER.info("the snapshot at {} was not installed, and is deleted", id.index());
+            store.delete(group, id);
+        }
+        if (work.newest() != null) {
+            long begin = clock.nanoTime();
+            store.purge(group, work.newest(), kept);
+            observer.onSnapshotsPurged(clock.nanoTime() - begin);
+        }
+        return new SnapshotWork.Cleaned(
+                work.wanted() != null && store.list(group).contains(work.wanted()));
     }
 
     private void report(SnapshotWork.Result result) {

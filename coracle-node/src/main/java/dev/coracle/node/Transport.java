@@ -9,6 +9,7 @@ import java.util.List;
  *
  * <p>A {@link Message.InstallSnapshot} is sent together with the data of that snapshot, read from the sender's
  * {@link SnapshotStore}; the receiver stores the data durably before the message is handed in. How it ended is reported.
+ * The message of a stored snapshot must be handed in even if its sender has gone: the node then records or deletes it.
  */
 public interface Transport extends AutoCloseable {
     /**
@@ -64,6 +65,12 @@ public interface Transport extends AutoCloseable {
      * only.
      */
     default void sendNote(long group, long peer, byte[] note) {}
+
+    /**
+     * Breaks off the snapshots that are being sent, since the node no longer leads and their receivers would ignore them. Each
+     * is reported as failed. Called by the loop only.
+     */
+    default void cancelSnapshots(long group) {}
 
     /** Ends a wake-up: everything queued since the last call leaves, one batch a peer. Called by the loop only. */
     void flush();

@@ -65,4 +65,9 @@ public final class SimSnapshotStore implements SnapshotStore {
     public void purge(long group, EntryId newest, int keep) {
         durable.purge(group, newest, keep);
     }
+
+    @Override
+    public void delete(long group, EntryId id) {
+        durable.delete(group, id);
+    }
 }

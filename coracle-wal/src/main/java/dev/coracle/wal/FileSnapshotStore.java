@@ -46,6 +46,10 @@ public final class FileSnapshotStore implements SnapshotStore {
     static final int SMALL_BYTES = 64 << 10;
 
     private static final Logger LOG = LoggerFactory.getLogger(FileSnapshotStore.class);
+
+    /** A file is synced whenever it has grown by this much, so that the sync at its end does not grow with its size. */
+    private static final long SYNC_BYTES = 32 << 20;
+
     private static final String SUFFIX = ".snap";
     private static final int HEX = 16;
     private static final Pattern NAME = Pattern.compile("([0-9a-f]{16})-([0-9a-f]{16})\\.snap");
@@ -138,7 +142,7 @@ public final class FileSnapshotStore implements SnapshotStore {
     }
 
     @Override
-    public List<EntryId> list(long ofGroup) throws StorageException {
+    public synchronized List<EntryId> list(long ofGroup) throws StorageException {
         requireGroup(ofGroup);
         try {
             List<EntryId> ids = new ArrayList<>();
@@ -170,6 +174,34 @@ public final class FileSnapshotStore implements SnapshotStore {
             disk.syncDirectory(directory);
         } catch (IOException e) {
             throw Damage.failed("purge", directory, e);
+        }
+    }
+
+    @Override
+    public synchronized void delete(long ofGroup, EntryId id) throws StorageException {
+        requireGroup(ofGroup);
+        Path path = directory.resolve(fileName(id));
+        try {
+            if (disk.exists(path)) {
+                disk.delete(path);
+                disk.syncDirectory(directory);
+            }
+        } catch (IOException e) {
+            throw Damage.failed("delete", path, e);
+        }
+    }
+
+    /** Gives a synced file its durable name. A new name that cannot be made durable is taken back, since nobody would know of it. */
+    private synchronized void publish(Path temporary, Path path) throws IOException {
+        boolean replaces = disk.exists(path);
+        disk.rename(temporary, path);
+        try {
+            disk.syncDirectory(directory);
+        } catch (IOException e) {
+            if (!replaces) {
+                disk.rename(path, temporary);
+            }
+            throw e;
         }
     }
 
@@ -371,9 +403,8 @@ public final class FileSnapshotStore implements SnapshotStore {
             }
             target.sync();
             target.close();
-            disk.rename(temporary, path);
+            publish(temporary, path);
             renamed = true;
-            disk.syncDirectory(directory);
         }
 
         @Override
@@ -384,7 +415,9 @@ public final class FileSnapshotStore implements SnapshotStore {
             }
             try {
                 file.close();
-                disk.delete(temporary);
+                if (disk.exists(temporary)) {
+                    disk.delete(temporary);
+                }
             } catch (IOException e) {
                 // It is deleted when the log is opened next.
                 LOG.warn("cannot delete {}, which is of no use any more: {}", temporary, e.toString());
@@ -410,6 +443,9 @@ public final class FileSnapshotStore implements SnapshotStore {
             openFile().write(buffer.flip(), SnapshotFileHead.size(metadata) + written);
             written += length;
             buffer.clear();
+            if (written / SYNC_BYTES > (written - length) / SYNC_BYTES) {
+                openFile().sync();
+            }
         }
 
         private void tryToWriteOut() throws IOException {

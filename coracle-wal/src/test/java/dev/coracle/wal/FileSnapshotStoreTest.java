@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.CodedInputStream;
 import dev.coracle.codec.CodecException;
 import dev.coracle.codec.EtcdCodec;
+import dev.coracle.contracts.Samples;
 import dev.coracle.node.FileDisk;
 import dev.coracle.node.SnapshotStore.Sink;
 import dev.coracle.node.SnapshotStore.Source;
@@ -281,6 +282,34 @@ final class FileSnapshotStoreTest {
         }
 
         assertThat(log.disk.list(log.snap)).isEmpty();
+    }
+
+    @Test
+    void aCommitThatFailsAtItsLastStepLeavesNothingNew() throws Exception {
+        SimDisk disk = new SimDisk();
+        LogFixture sim = new LogFixture(disk.process(), Path.of("/data"), SMALL);
+        FileSnapshotStore files = sim.snapshots();
+        Samples.save(files, GROUP, snapshot(5, 2), new byte[1]);
+
+        for (SnapshotMetadata metadata : List.of(snapshot(5, 2), snapshot(6, 2))) {
+            disk.setFault(SimDisk.failing(SimDisk.Operation.SYNC_DIRECTORY, 1));
+            assertThatThrownBy(() -> Samples.save(files, GROUP, metadata, new byte[1]))
+                    .isInstanceOf(IOException.class);
+        }
+
+        assertThat(sim.disk.list(sim.snap)).containsExactly("0000000000000002-0000000000000005.snap");
+    }
+
+    @Test
+    void aLargeFileIsSyncedWhileItIsWritten() throws Exception {
+        SimDisk disk = new SimDisk();
+        FileSnapshotStore files = new LogFixture(disk.process(), Path.of("/data"), SMALL).snapshots();
+        disk.setFault(SimDisk.failing(SimDisk.Operation.SYNC, 1));
+
+        try (Sink sink = files.create(GROUP, snapshot(5, 2))) {
+            assertThatThrownBy(() -> sink.data().write(new byte[33 << 20])).isInstanceOf(IOException.class);
+            assertThatThrownBy(sink::commit).hasMessageStartingWith("not all data could be written");
+        }
     }
 
     @Test

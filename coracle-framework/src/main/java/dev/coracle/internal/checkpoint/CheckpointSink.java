@@ -20,6 +20,7 @@ final class CheckpointSink implements SnapshotStore.Sink {
     private final SnapshotStore.Sink snap;
     private final Checkpoints.Hold hold;
     private final Executor worker;
+    private final Runnable onLackOfRoom;
     private final Manifest manifest = new Manifest();
 
     /** Set once the manifest of a checkpoint is complete. */
@@ -46,10 +47,11 @@ final class CheckpointSink implements SnapshotStore.Sink {
     };
 
     /** @param worker syncs files early; what it does not get to is synced by {@link #commit} */
-    CheckpointSink(SnapshotStore.Sink snap, Checkpoints.Hold hold, Executor worker) {
+    CheckpointSink(SnapshotStore.Sink snap, Checkpoints.Hold hold, Executor worker, Runnable onLackOfRoom) {
         this.snap = snap;
         this.hold = hold;
         this.worker = worker;
+        this.onLackOfRoom = onLackOfRoom;
     }
 
     @Override
@@ -73,12 +75,14 @@ final class CheckpointSink implements SnapshotStore.Sink {
         } else {
             receiving.unpacker().write(bytes, offset + taken, length - taken);
             receiving.sync().advanceTo(receiving.unpacker().completeFiles());
+            receiving.sync().limitBacklog(receiving.unpacker().partialBytes());
         }
     }
 
-    private static void requireRoom(FileTree tree, FileList list) throws IOException {
+    private void requireRoom(FileTree tree, FileList list) throws IOException {
         long usableBytes = tree.disk().usableSpace(tree.root());
         if (usableBytes < list.totalBytes()) {
+            onLackOfRoom.run();
             throw new IOException("the checkpoint needs " + list.totalBytes() + " bytes, and the disk of "
                     + tree.root().getParent() + " has " + usableBytes + " free. Make room");
         }

@@ -69,7 +69,9 @@ public final class CheckpointStore implements SnapshotStore {
     @Override
     public Sink create(long group, SnapshotMetadata metadata) throws StorageException {
         Sink snap = snapshots.create(group, metadata);
-        return whole ? new CheckpointSink(snap, checkpoints.hold(metadata.index()), syncer) : snap;
+        return whole
+                ? new CheckpointSink(snap, checkpoints.hold(metadata.index()), syncer, checkpoints::onLackOfRoom)
+                : snap;
     }
 
     /** {@inheritDoc} Checks the names and sizes of a checkpoint's files; their checksums are verified as they are read. */
@@ -126,6 +128,17 @@ public final class CheckpointStore implements SnapshotStore {
     public void purge(long group, EntryId newest, int keep) throws StorageException {
         snapshots.purge(group, newest, keep);
         checkpoints.onPurged();
+    }
+
+    @Override
+    public void delete(long group, EntryId id) throws StorageException {
+        snapshots.delete(group, id);
+        checkpoints.sweep();
+    }
+
+    @Override
+    public boolean takeDemandForRoom(long group) {
+        return checkpoints.takeDemandForRoom();
     }
 
     private final class CheckpointSource implements Source {

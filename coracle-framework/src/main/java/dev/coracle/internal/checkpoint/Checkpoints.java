@@ -12,6 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -46,6 +48,11 @@ public final class Checkpoints implements AutoCloseable {
 
     /** Used only by the snapshot writer. */
     private Runnable afterPurge = () -> {};
+
+    /** Tells whether a new checkpoint in place of the given one would free room. */
+    private volatile Predicate<Checkpoint> wasteful = checkpoint -> false;
+
+    private final AtomicBoolean demandForRoom = new AtomicBoolean();
 
     /** Once set, no directory is published or deleted. Written while synchronized. */
     private volatile boolean closed;
@@ -175,6 +182,22 @@ public final class Checkpoints implements AutoCloseable {
         } catch (Checkpoint.DamagedException e) {
             throw new IOException(e.getMessage(), e);
         }
+    }
+
+    void setWasteful(Predicate<Checkpoint> test) {
+        wasteful = test;
+    }
+
+    /** Notes that a leader's checkpoint does not fit. A member that is behind applies nothing, so no snapshot would fall due. */
+    void onLackOfRoom() {
+        Checkpoint newest = newest();
+        if (newest != null && wasteful.test(newest)) {
+            demandForRoom.set(true);
+        }
+    }
+
+    boolean takeDemandForRoom() {
+        return demandForRoom.getAndSet(false);
     }
 
     /** Runs an action when the log has recorded a newer snapshot. */

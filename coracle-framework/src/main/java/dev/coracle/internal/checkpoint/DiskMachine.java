@@ -17,8 +17,10 @@ import java.nio.file.Path;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -68,6 +70,27 @@ public final class DiskMachine implements MachineSnapshots {
         this.checkpoints = checkpoints;
         this.member = member;
         checkpoints.suspects().onFailure(new DamageWatch(checkpoints, working, member)::begin);
+        checkpoints.setWasteful(this::keepsDeletedFiles);
+    }
+
+    /** Tells whether a checkpoint has files that the machine once shared and has deleted since. Thread-safe. */
+    private boolean keepsDeletedFiles(Checkpoint checkpoint) {
+        try {
+            Set<String> copies = CopyList.read(checkpoint);
+            Predicate<Disk.@Nullable Attributes> inUse = working.files();
+            for (FileList.File file : checkpoint.list().files()) {
+                boolean copied = file.name().equals(CopyList.NAME) || copies.contains(file.name());
+                if (!copied && !inUse.test(checkpoint.tree().find(file.name()))) {
+                    return true;
+                }
+            }
+        } catch (IOException | StorageException e) {
+            LOG.debug(
+                    "the files of {} cannot be compared with those in use",
+                    checkpoint.tree().root(),
+                    e);
+        }
+        return false;
     }
 
     @Override

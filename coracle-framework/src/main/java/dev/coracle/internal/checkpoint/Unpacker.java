@@ -70,6 +70,11 @@ final class Unpacker extends OutputStream {
         return done;
     }
 
+    /** How much there is of the first file that is not complete. */
+    long partialBytes() {
+        return position;
+    }
+
     /** Called at the end of the stream, when only empty files may be left. */
     void finish() throws IOException {
         while (done < files.size()) {

@@ -54,6 +54,11 @@ public final class TransferTracker implements SnapshotStore {
         store.purge(group, newest, keep);
     }
 
+    @Override
+    public void delete(long group, EntryId id) throws StorageException {
+        store.delete(group, id);
+    }
+
     private final class Sending implements Source {
         private final Source source;
         private final long receiver;

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -59,5 +60,32 @@ class EarlySyncTest {
         Files.createFile(root.resolve("c"));
 
         assertThatThrownBy(sync::finish).isInstanceOf(NoSuchFileException.class).hasMessageEndingWith("b");
+    }
+
+    @Test
+    void aLargeFileIsSyncedWhileItArrives() throws Exception {
+        List<FileList.File> files = List.of(new FileList.File("large", 3 * EarlySync.MOST_BYTES, 0));
+        EarlySync large = new EarlySync(new FileTree(new FileDisk(), root), new FileList(files), tasks::add);
+        large.limitBacklog(EarlySync.MOST_BYTES);
+        Files.createFile(root.resolve("large"));
+        large.limitBacklog(EarlySync.MOST_BYTES + 1);
+        Files.delete(root.resolve("large"));
+        large.limitBacklog(2 * EarlySync.MOST_BYTES + 1);
+
+        assertThatThrownBy(() -> large.limitBacklog(2 * EarlySync.MOST_BYTES + 2))
+                .isInstanceOf(NoSuchFileException.class);
+    }
+
+    @Test
+    void theWriterSyncsWhatTheWorkerDoesNotGetTo() throws Exception {
+        List<FileList.File> files = IntStream.rangeClosed(0, EarlySync.MOST_FILES)
+                .mapToObj(number -> new FileList.File("file" + (100 + number), 1, 0))
+                .toList();
+        EarlySync many = new EarlySync(new FileTree(new FileDisk(), root), new FileList(files), tasks::add);
+        many.advanceTo(EarlySync.MOST_FILES);
+        many.limitBacklog(0);
+        many.advanceTo(EarlySync.MOST_FILES + 1);
+
+        assertThatThrownBy(() -> many.limitBacklog(0)).hasMessageEndingWith("file100");
     }
 }

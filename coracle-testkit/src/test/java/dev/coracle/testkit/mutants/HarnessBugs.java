@@ -116,8 +116,8 @@ final class HarnessBugs {
                     "the directory is not synced when a snapshot gets its name",
                     KEPT,
                     "wal/FileSnapshotStore.java",
-                    "renamed = true;\n            disk.syncDirectory(directory);",
-                    "renamed = true;"),
+                    "try {\n            disk.syncDirectory(directory);",
+                    "try {\n            disk.exists(directory);"),
             new Mutant(
                     "the newest snapshots are purged",
                     KEPT,
