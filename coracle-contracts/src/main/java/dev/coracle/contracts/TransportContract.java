@@ -283,6 +283,22 @@ public abstract class TransportContract {
     }
 
     @Test
+    void aSnapshotIsBrokenOffWhenItsSenderNoLongerLeads() throws Exception {
+        Node a = new Node(1);
+        Node b = new Node(2);
+        a.meets(b);
+        a.snapshots.put(METADATA, new byte[10]);
+        b.inbound.fill();
+        a.transport.send(0, install(1, 2));
+        a.transport.flush();
+        b.inbound.awaitRefusals();
+
+        a.transport.cancelSnapshots(0);
+
+        assertThat(RecordingInbound.next(a.inbound.snapshots)).isEqualTo(new RecordingInbound.SnapshotResult(2, true));
+    }
+
+    @Test
     void aSnapshotThatIsNotThereIsReported() throws Exception {
         Node a = new Node(1);
         Node b = new Node(2);

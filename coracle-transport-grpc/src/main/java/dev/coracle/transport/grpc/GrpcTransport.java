@@ -63,7 +63,8 @@ public final class GrpcTransport implements Transport {
     /** How long each of the five steps of closing may take; they end at once unless something hangs. */
     private static final long CLOSE_MILLIS = 400;
 
-    private static final int SNAPSHOT_THREADS = 2;
+    /** One for each transfer at the default limit: one that verifies a large snapshot must not silence the others. */
+    private static final int SNAPSHOT_THREADS = 4;
 
     private final GrpcSettings config;
     private final Scheduler scheduler = new Scheduler("coracle-net-timer");
@@ -200,6 +201,11 @@ public final class GrpcTransport implements Transport {
                 ? new RaftifySnapshot(config, outgoingResources, dialer, message, address)
                 : new StreamedSnapshot(
                         config, outgoingResources, dialer, identity, message, address, link::snapshotAddress);
+    }
+
+    @Override
+    public void cancelSnapshots(long group) {
+        outgoing.cancelAll("this node no longer leads");
     }
 
     /** Notes travel on our own stream; in the dialect of raft-rs, whose protocol is raftify's, they are dropped. */

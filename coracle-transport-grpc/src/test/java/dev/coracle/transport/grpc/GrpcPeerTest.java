@@ -16,6 +16,7 @@ import dev.coracle.contracts.RecordingInbound;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.transport.HostPort;
+import dev.coracle.raft.Entry;
 import dev.coracle.raft.Message;
 import dev.coracle.raft.SnapshotMetadata;
 import dev.coracle.transport.grpc.internal.wire.Batch;
@@ -277,6 +278,19 @@ class GrpcPeerTest {
     @Test
     void aMessageInAnothersNameEndsTheStream() throws Exception {
         assertStreamEnds(batch(heartbeat(2, 1, 0), heartbeat(3, 1, 0)), "Message.from: 3 is not the sender 2");
+    }
+
+    @Test
+    void aReadIndexThatAnOlderFollowerPassesOnIsDroppedAndEndsNoStream() throws Exception {
+        RawPeer peer = peer(open(config(1), inbound), GrpcMethods.MESSAGES).send(hello(handshake()));
+        peer.answer();
+        List<Entry> question = List.of(Entry.normal(new byte[] {1}));
+
+        peer.send(batch(new Message.ReadIndex(3, 1, question), new Message.ReadIndex(2, 1, question)));
+        peer.send(batch(heartbeat(2, 1, 0)));
+
+        assertThat(inbound.next()).isEqualTo(new Message.ReadIndex(2, 1, question));
+        assertThat(inbound.next()).isEqualTo(heartbeat(2, 1, 0));
     }
 
     @Test

@@ -124,6 +124,11 @@ public final class HttpTransport implements Transport {
     }
 
     @Override
+    public void cancelSnapshots(long group) {
+        context.run(() -> peers.cancelSnapshots("this node no longer leads"));
+    }
+
+    @Override
     public void flush() {
         if (dirty.isEmpty()) {
             return;

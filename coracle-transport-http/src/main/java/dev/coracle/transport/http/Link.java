@@ -164,6 +164,12 @@ final class Link {
         }
     }
 
+    void cancelSnapshot(String reason) {
+        if (snapshot != null) {
+            snapshot.cancel(reason);
+        }
+    }
+
     void snapshotEnded(boolean failed) {
         snapshot = null;
         context.snapshotStatus(peer, failed);
@@ -218,9 +224,7 @@ final class Link {
         messageReader.stop();
         poster.disconnect();
         prober.stop();
-        if (snapshot != null) {
-            snapshot.cancel(reason);
-        }
+        cancelSnapshot(reason);
         if (active) {
             active = false;
             context.config.listener.inactive(peer, reason);

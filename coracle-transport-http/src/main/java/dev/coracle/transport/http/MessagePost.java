@@ -148,9 +148,8 @@ final class MessagePost implements Exchange {
             storing = false;
             if (over) {
                 release();
-            } else {
-                stored.run();
             }
+            stored.run();
         });
     }
 

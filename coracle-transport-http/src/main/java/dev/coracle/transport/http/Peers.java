@@ -96,4 +96,9 @@ final class Peers {
     void closeAll() {
         links.values().forEach(link -> link.close("this node is closing"));
     }
+
+    /** Breaks off the snapshots that are being sent. Called on the event loop. */
+    void cancelSnapshots(String reason) {
+        links.values().forEach(link -> link.cancelSnapshot(reason));
+    }
 }

@@ -67,10 +67,14 @@ final class Sender {
     }
 
     private void handIn(Message message, Consumer<Message> onTaken, long retriesLeft) {
-        if (!connection.isOpen()) {
-            return;
-        }
         try {
+            if (!connection.isOpen()) {
+                if (message instanceof Message.InstallSnapshot) {
+                    // Its data is stored, and only the node can record or delete that.
+                    context.offer(message);
+                }
+                return;
+            }
             if (context.offer(message)) {
                 onTaken.accept(message);
                 connection.answer(context.replies.done());

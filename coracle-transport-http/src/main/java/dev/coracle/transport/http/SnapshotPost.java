@@ -92,6 +92,7 @@ final class SnapshotPost implements Exchange {
     /** On a thread that may wait. There is one task at a time, and what they share is theirs. */
     private void write(Message.InstallSnapshot message, byte[] data, boolean last) {
         Runnable next;
+        boolean committed = false;
         try {
             SnapshotStore.Sink open = sink;
             if (open == null) {
@@ -102,6 +103,7 @@ final class SnapshotPost implements Exchange {
             open.data().write(data);
             if (last) {
                 open.commit();
+                committed = true;
                 open.close();
                 sink = null;
                 next = () -> handIn(message);
@@ -115,11 +117,13 @@ final class SnapshotPost implements Exchange {
                     failed(new StorageException("a snapshot from a peer could not be stored: " + e.getMessage(), e));
         }
         Runnable written = next;
+        boolean stored = committed;
         context.run(() -> {
             writing = false;
             if (over) {
                 release();
-            } else {
+            }
+            if (!over || stored) {
                 written.run();
             }
         });

@@ -54,7 +54,7 @@ final class IncomingSnapshot {
     private final CRC32C checksum = new CRC32C();
     private SnapshotStore.@Nullable Sink sink;
     private long heldBytes;
-    private long term;
+    private volatile long term;
     private volatile Stage stage = Stage.RECEIVING;
     private @Nullable ScheduledFuture<?> resumeTimer;
 
@@ -66,6 +66,9 @@ final class IncomingSnapshot {
      * takes the first reply of a connection for the receiver's position, and fails if the call closes while it sends.
      */
     private boolean lastChunkReceived;
+
+    /** Whether the snapshot is stored and the node has not been told. It must be, even if the transfer is dropped. */
+    private volatile boolean unannounced;
 
     /** @param onEnd called once, when the transfer is dropped; it must not call back into this object */
     IncomingSnapshot(
@@ -82,6 +85,7 @@ final class IncomingSnapshot {
         incarnation = head.handshake().incarnation();
         metadata = head.message().snapshot().metadata();
         sizeBytes = head.sizeBytes();
+        term = head.message().term();
     }
 
     long sender() {
@@ -90,6 +94,10 @@ final class IncomingSnapshot {
 
     long index() {
         return metadata.index();
+    }
+
+    long term() {
+        return term;
     }
 
     /** Whether a head announces this same snapshot from the same sender, so that the transfer can resume. */
@@ -203,6 +211,7 @@ final class IncomingSnapshot {
             open.commit();
             closeSink();
             stage = Stage.STORED;
+            unannounced = true;
             LOG.info("snapshot {} from {}: stored", index(), Logs.node(sender));
         }
         lastChunkReceived = true;
@@ -216,13 +225,14 @@ final class IncomingSnapshot {
 
     /** Delivers a stored snapshot's message, retrying until the node accepts it, and then acknowledges it. */
     void deliver() {
-        if (stage == Stage.STORED) {
+        if (unannounced) {
             try {
                 // The data is in the store. Any data that the sender left inside the message is ignored.
-                if (!inbox.offer(new Message.InstallSnapshot(sender, config.id, term(), Snapshot.of(metadata)))) {
+                if (!inbox.offer(new Message.InstallSnapshot(sender, config.id, term, Snapshot.of(metadata)))) {
                     resources.scheduler().later(this::deliver, OFFER_RETRY_MILLIS);
                     return;
                 }
+                unannounced = false;
             } catch (RuntimeException e) {
                 LOG.error("the node failed to process a snapshot from {}", Logs.node(sender), e);
                 abort(Status.INTERNAL.withDescription("the node failed to process the request: " + e));
@@ -243,10 +253,6 @@ final class IncomingSnapshot {
         }
     }
 
-    private synchronized long term() {
-        return term;
-    }
-
     /**
      * Handles the end of a connection.
      *
@@ -265,6 +271,13 @@ final class IncomingSnapshot {
                     .schedule(
                             () -> resources.disk().execute(this::onResumeTimeout),
                             config.snapshotResumeTimeout.toMillis());
+        }
+    }
+
+    /** Discards the partial data, unless another connection has taken over. */
+    synchronized void dropIfPartial(SnapshotReceiver from) {
+        if (source == from && stage == Stage.RECEIVING) {
+            drop();
         }
     }
 

@@ -7,6 +7,7 @@ import dev.coracle.transport.grpc.internal.wire.SnapshotHead;
 import dev.coracle.transport.grpc.internal.wire.SnapshotReply;
 import dev.coracle.transport.grpc.internal.wire.Statuses;
 import io.grpc.Status;
+import io.grpc.StatusException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -16,6 +17,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The snapshots being received or waiting to be resumed: at most one per sender, and a limited number in total. A
  * waiting transfer is evicted by a snapshot that is at least as new, or by any snapshot when the limit is reached.
+ *
+ * <p>Invariant: all transfers are of one term. The node would ignore the snapshot of an earlier leader, and the disk may have
+ * room for only one.
  */
 public final class IncomingSnapshots {
     /** The transfer to which a connection was attached, and its progress at that time. */
@@ -36,9 +40,13 @@ public final class IncomingSnapshots {
         this.resources = resources;
     }
 
-    /** Starts or resumes the transfer that a head announces. Returns null at the limit, and after closing. */
+    /**
+     * Starts or resumes the transfer that a head announces. Returns null at the limit, and after closing.
+     *
+     * @throws StatusException if a leader of a later term is sending one
+     */
     @Nullable
-    Attachment begin(SnapshotHead head, SnapshotReceiver source) throws StorageException {
+    Attachment begin(SnapshotHead head, SnapshotReceiver source) throws StorageException, StatusException {
         while (true) {
             IncomingSnapshot snapshot = findOrAdd(head);
             if (snapshot == null) {
@@ -60,10 +68,16 @@ public final class IncomingSnapshots {
         }
     }
 
-    private @Nullable IncomingSnapshot findOrAdd(SnapshotHead head) {
+    private @Nullable IncomingSnapshot findOrAdd(SnapshotHead head) throws StatusException {
         List<IncomingSnapshot> outdated;
         IncomingSnapshot added;
         synchronized (this) {
+            if (bySender.values().stream()
+                    .anyMatch(transfer -> transfer.term() > head.message().term())) {
+                throw Status.ABORTED
+                        .withDescription("a leader of a later term is sending its snapshot")
+                        .asException();
+            }
             IncomingSnapshot same = bySender.get(head.handshake().node());
             if (same != null && same.matches(head)) {
                 return same;
@@ -85,7 +99,8 @@ public final class IncomingSnapshots {
         List<IncomingSnapshot> outdated = new ArrayList<>();
         List<IncomingSnapshot> others = new ArrayList<>();
         for (IncomingSnapshot transfer : bySender.values()) {
-            if (transfer.sender() == head.handshake().node()) {
+            if (transfer.sender() == head.handshake().node()
+                    || transfer.term() < head.message().term()) {
                 outdated.add(transfer);
             } else if (transfer.isWaiting()) {
                 (transfer.index() <= head.message().snapshot().index() ? outdated : others).add(transfer);

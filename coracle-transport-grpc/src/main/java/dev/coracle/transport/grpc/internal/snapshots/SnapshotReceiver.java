@@ -22,6 +22,7 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import java.io.IOException;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,10 +40,13 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
     private final PeerAdmission admission;
     private final IncomingSnapshots snapshots;
     private final ServerCall<byte[], Payload> call;
-    private final Watchdog watchdog;
+    private volatile Watchdog watchdog;
 
     /** Whether the call is closed. Replies and the final status are sent under the lock. */
     private volatile boolean ended;
+
+    /** Whether the sender has been told of partial data, and has sent no chunk since. */
+    private volatile boolean resuming;
 
     private boolean headersSent;
 
@@ -62,11 +66,28 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
         this.admission = admission;
         this.snapshots = snapshots;
         this.call = call;
-        watchdog = new Watchdog(
-                resources.scheduler(),
-                config.snapshotStallTimeout,
-                () -> fail(Status.DEADLINE_EXCEEDED.withDescription(
-                        "no progress for " + config.snapshotStallTimeout.toMillis() + " ms")));
+        watchdog = watch(config.snapshotStallTimeout);
+    }
+
+    private Watchdog watch(Duration limit) {
+        return new Watchdog(resources.scheduler(), limit, () -> {
+            Status stall = Status.DEADLINE_EXCEEDED.withDescription("no progress for " + limit.toMillis() + " ms");
+            IncomingSnapshot transfer = snapshot;
+            if (resuming && transfer != null) {
+                // The next attempt to resume would take as long, so it must start from the beginning.
+                resources.disk().execute(() -> {
+                    transfer.dropIfPartial(this);
+                    fail(stall);
+                });
+            } else {
+                fail(stall);
+            }
+        });
+    }
+
+    private void watchAnew(Duration limit) {
+        watchdog.stop();
+        watchdog = watch(limit);
     }
 
     /** Requests the first message, the {@link SnapshotHead}. */
@@ -107,7 +128,7 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
         }
     }
 
-    private void open(SnapshotHead newHead) throws StorageException {
+    private void open(SnapshotHead newHead) throws StorageException, StatusException {
         if (!inbox.isStarted()) {
             fail(Status.UNAVAILABLE.withDescription(Statuses.STARTING));
             return;
@@ -129,6 +150,9 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
             return;
         }
         snapshot = begin.snapshot();
+        resuming = begin.held().heldBytes() > 0;
+        // An older sender is silent while it reads all that is held here.
+        watchAnew(SlowDisk.allowFor(begin.held().heldBytes(), config.snapshotStallTimeout));
         send(begin.held());
         call.request(1);
     }
@@ -148,8 +172,14 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
 
     private void append(SnapshotChunk chunk, IncomingSnapshot of)
             throws StatusException, StorageException, IOException {
-        if (of.append(this, chunk)) {
+        if (chunk.end()) {
+            // The sender has done its part, however long this disk takes to sync.
             watchdog.stop();
+        } else if (resuming) {
+            watchAnew(config.snapshotStallTimeout);
+        }
+        resuming = false;
+        if (of.append(this, chunk)) {
             of.deliver();
         } else if (resources.throttle().acquire(chunk.data().remaining(), this::requestNextChunk)) {
             requestNextChunk();

@@ -24,13 +24,11 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.SocketAddress;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.concurrent.ScheduledFuture;
 import java.util.function.Supplier;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,7 +36,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Sends a snapshot in chunks to a Coracle node: over a {@link FrameConnection} if the node is known to accept one,
  * otherwise over gRPC. Chunks are read from the store as the connection becomes writable. If the connection fails, a
- * new one resumes at the receiver's position, provided that the receiver's data is a prefix of this snapshot.
+ * new one resumes at the receiver's position, provided that the receiver's data is a prefix of this snapshot. To check
+ * that, the sender reads the prefix again, and meanwhile sends empty chunks so that the receiver keeps waiting.
  */
 public final class StreamedSnapshot extends OutgoingSnapshot {
     private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
@@ -49,14 +48,14 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
     /** How many chunks are sent before the thread is yielded to other transfers. */
     private static final int CHUNKS_PER_TURN = 16;
 
-    /** The slowest disk that the timeout allows for while the receiver syncs the snapshot. */
-    private static final long MIN_SYNC_BYTES_PER_SECOND = 4 << 20;
-
     private final Supplier<@Nullable SocketAddress> framed;
     private final Dialer dialer;
     private final LocalIdentity identity;
     private final Backoff backoff;
     private volatile @Nullable Attempt current;
+
+    /** Outlives a connection, so that the next one need not begin its check again. One attempt uses it at a time. */
+    private @Nullable SnapshotReader reader;
 
     /** The receiver's position at the start of the last accepted attempt. */
     private long heldBytes = -1;
@@ -85,8 +84,11 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
 
     @Override
     protected void send(SnapshotStore.Source from, String target) {
+        if (reader == null) {
+            reader = new SnapshotReader(from, config.chunkBytes);
+        }
         SocketAddress direct = framesFailed ? null : framed.get();
-        Attempt attempt = direct == null ? grpcAttempt(from, target) : framedAttempt(from, target, direct);
+        Attempt attempt = direct == null ? grpcAttempt(reader, target) : framedAttempt(reader, target, direct);
         ClientCall<Payload, byte[]> call = attempt.call;
         call.start(attempt, new Metadata());
         call.request(2);
@@ -101,14 +103,14 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
         }
     }
 
-    private Attempt grpcAttempt(SnapshotStore.Source from, String target) {
+    private Attempt grpcAttempt(SnapshotReader from, String target) {
         ManagedChannel channel = dialer.openChannel(target);
         ClientCall<Payload, byte[]> call =
                 channel.newCall(GrpcMethods.SNAPSHOT.client, CallOptions.DEFAULT.withExecutor(resources.disk()));
         return new Attempt(from, target, channel, call);
     }
 
-    private Attempt framedAttempt(SnapshotStore.Source from, String target, SocketAddress direct) {
+    private Attempt framedAttempt(SnapshotReader from, String target, SocketAddress direct) {
         ClientCall<Payload, byte[]> call = dialer.newFramedCall(
                 direct, target, FrameConnection.SNAPSHOT, config.maxFrameBytes, new SerialExecutor(resources.disk()));
         return new Attempt(from, target, null, call);
@@ -134,6 +136,11 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
         if (held > 0) {
             LOG.info("snapshot {} to {} at {}: resuming after {} bytes", index(), peer(), target, held);
         }
+    }
+
+    /** Notes that a connection has ended during its check, which the next one continues. */
+    private synchronized void onCheckAdvanced() {
+        attemptsWithoutProgress = 0;
     }
 
     /** Handles the end of an attempt: schedules a retry or ends the transfer. */
@@ -205,18 +212,19 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
 
     /** One connection. Its callbacks run sequentially; the lock guards against tasks that resume sending later. */
     private final class Attempt extends ClientCall.Listener<byte[]> {
-        private final SnapshotStore.Source source;
+        private final SnapshotReader source;
         private final String target;
 
         /** The dedicated gRPC channel; null for a frame connection. */
         private final @Nullable ManagedChannel channel;
 
         private final ClientCall<Payload, byte[]> call;
-        private final CRC32C checksum = new CRC32C();
         private volatile Watchdog watchdog;
-        private InputStream data;
-        private byte[] chunk = {};
-        private long position;
+
+        /** What the receiver holds, until it has been compared with the snapshot. */
+        private @Nullable SnapshotReply unchecked;
+
+        private boolean checkAdvanced;
 
         private @Nullable Verdict verdict;
         private boolean stored;
@@ -232,7 +240,7 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
         private boolean hasPermit;
 
         Attempt(
-                SnapshotStore.Source source,
+                SnapshotReader source,
                 String target,
                 @Nullable ManagedChannel channel,
                 ClientCall<Payload, byte[]> call) {
@@ -240,7 +248,6 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
             this.target = target;
             this.channel = channel;
             this.call = call;
-            this.data = source.data();
             this.watchdog = newWatchdog(config.snapshotStallTimeout);
         }
 
@@ -266,7 +273,8 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
                             message.to(), reply.handshake().incarnation());
                 }
                 if (verdict.isAccepted()) {
-                    onAccepted(seek(reply), target);
+                    onAccepted(reply.heldBytes(), target);
+                    beginCheck(reply);
                     pump();
                 } else {
                     cancel("refused, " + verdict);
@@ -278,21 +286,27 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
             }
         }
 
-        /** Skips the bytes that the receiver has, or rewinds to the start if they do not match this snapshot. */
-        private synchronized long seek(SnapshotReply held) throws IOException {
-            long wanted = held.heldBytes() <= source.size() ? held.heldBytes() : 0;
-            while (position < wanted) {
-                if (!read(wanted).hasRemaining()) {
-                    break;
+        private synchronized void beginCheck(SnapshotReply held) {
+            boolean fits = held.heldBytes() <= source.size();
+            if (!fits || source.position() > held.heldBytes()) {
+                source.rewind();
+            }
+            unchecked = fits ? held : null;
+        }
+
+        /** Reads one more chunk of what the receiver holds. At its end, rewinds if that is not a prefix of this snapshot. */
+        private void checkNext(SnapshotReply held) throws IOException {
+            if (source.position() < held.heldBytes()) {
+                call.sendMessage(Payload.of(SnapshotChunk.CODEC, SnapshotChunk.of(held.heldBytes(), new byte[0])));
+                if (source.read(held.heldBytes(), channel == null).hasRemaining()) {
+                    checkAdvanced = true;
+                    return;
                 }
-                watchdog.progressed();
             }
-            if (position != held.heldBytes() || checksum.getValue() != held.checksum()) {
-                data = source.data();
-                checksum.reset();
-                position = 0;
+            unchecked = null;
+            if (source.position() != held.heldBytes() || source.checksum() != held.checksum()) {
+                source.rewind();
             }
-            return position;
         }
 
         @Override
@@ -312,13 +326,17 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
         }
 
         private synchronized void pump() throws IOException {
-            for (int sent = 0; maySend() && maybeAcquirePermit(); sent++) {
+            for (int sent = 0; maySend() && (unchecked != null || maybeAcquirePermit()); sent++) {
                 if (sent == CHUNKS_PER_TURN) {
                     resources.disk().execute(this::onReady);
                     return;
                 }
-                hasPermit = false;
-                sendNext();
+                if (unchecked == null) {
+                    hasPermit = false;
+                    sendNext();
+                } else {
+                    checkNext(unchecked);
+                }
                 watchdog.progressed();
             }
         }
@@ -335,7 +353,7 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
 
         /** Asks the throttle for the next chunk. If it has to wait, {@link #onPermit} resumes sending. */
         private boolean maybeAcquirePermit() {
-            long next = Math.min(config.chunkBytes, source.size() - position);
+            long next = Math.min(config.chunkBytes, source.size() - source.position());
             if (!awaitingPermit && !hasPermit) {
                 hasPermit = resources
                         .throttle()
@@ -355,40 +373,33 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
         }
 
         private void sendNext() throws IOException {
-            long before = position;
-            ByteBuffer piece = read(source.size());
+            long before = source.position();
+            // A frame connection has encoded a chunk when sendMessage returns. gRPC may do that later.
+            ByteBuffer piece = source.read(source.size(), channel == null);
             if (piece.hasRemaining()) {
                 call.sendMessage(Payload.of(SnapshotChunk.CODEC, SnapshotChunk.of(before, piece)));
-            } else if (position != source.size() || data.read() >= 0) {
+            } else if (!source.endsAsDeclared()) {
                 cancel("the snapshot declares " + source.size() + " bytes of data, but has a different size");
             } else {
                 complete = true;
-                call.sendMessage(Payload.of(SnapshotChunk.CODEC, SnapshotChunk.end(position, checksum.getValue())));
+                call.sendMessage(
+                        Payload.of(SnapshotChunk.CODEC, SnapshotChunk.end(source.position(), source.checksum())));
                 call.halfClose();
                 // Allow extra time for the receiver's sync.
                 watchdog.stop();
-                watchdog =
-                        newWatchdog(config.snapshotStallTimeout.plusSeconds(source.size() / MIN_SYNC_BYTES_PER_SECOND));
+                watchdog = newWatchdog(SlowDisk.allowFor(source.size(), config.snapshotStallTimeout));
             }
-        }
-
-        /** Reads the next chunk, but not beyond {@code end}. The chunk is empty at the end of the data. */
-        private ByteBuffer read(long end) throws IOException {
-            int length = (int) Math.min(config.chunkBytes, end - position);
-            // A frame connection has encoded a chunk when sendMessage returns. gRPC may do that later.
-            if (channel != null || chunk.length < length) {
-                chunk = new byte[length];
-            }
-            int count = data.readNBytes(chunk, 0, length);
-            checksum.update(chunk, 0, count);
-            position += count;
-            return ByteBuffer.wrap(chunk, 0, count);
         }
 
         @Override
         public void onClose(Status status, Metadata trailers) {
+            boolean checking;
             synchronized (this) {
                 closed = true;
+                checking = unchecked != null && checkAdvanced;
+            }
+            if (checking) {
+                onCheckAdvanced();
             }
             watchdog.stop();
             if (channel == null) {

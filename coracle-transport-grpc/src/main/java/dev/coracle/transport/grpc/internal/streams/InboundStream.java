@@ -175,7 +175,8 @@ public final class InboundStream {
                     + " differs from the handshake's group " + Long.toUnsignedString(config.group)));
             return;
         }
-        for (Message message : batch.messages()) {
+        List<Message> messages = withoutQuestionsOfOthers(batch.messages(), sender);
+        for (Message message : messages) {
             Status fault = inbox.fault(message, sender);
             if (fault == null && message.type() == MessageType.INSTALL_SNAPSHOT) {
                 fault = Status.INVALID_ARGUMENT.withDescription(
@@ -187,9 +188,25 @@ public final class InboundStream {
             }
         }
         batch.notes().forEach(note -> inbox.offerNote(sender, note));
-        pending = batch.messages();
+        pending = messages;
         position = 0;
         deliver();
+    }
+
+    /** An older follower passes on the {@code ReadIndex} of another node, which repeats it once it knows the leader. */
+    private static List<Message> withoutQuestionsOfOthers(List<Message> messages, long sender) {
+        for (int i = 0; i < messages.size(); i++) {
+            if (isQuestionOfAnother(messages.get(i), sender)) {
+                return messages.stream()
+                        .filter(message -> !isQuestionOfAnother(message, sender))
+                        .toList();
+            }
+        }
+        return messages;
+    }
+
+    private static boolean isQuestionOfAnother(Message message, long sender) {
+        return message.type() == MessageType.READ_INDEX && message.from() != sender;
     }
 
     private void deliver() {

@@ -91,10 +91,15 @@ class SnapshotTransferTest {
 
     /** Somebody who sends a snapshot to node 2 by hand. */
     private RawPeer announce(GrpcTransport to, long from, long incarnation, SnapshotMetadata metadata, long size) {
+        return announce(to, from, incarnation, 3, metadata, size);
+    }
+
+    private RawPeer announce(
+            GrpcTransport to, long from, long incarnation, long term, SnapshotMetadata metadata, long size) {
         RawPeer peer = new RawPeer(to.boundAddress(), GrpcMethods.SNAPSHOT);
         opened.add(peer);
         Handshake handshake = new Handshake(Handshake.VERSION, CLUSTER, 0, from, incarnation, 2, "");
-        Message message = new Message.InstallSnapshot(from, 2, 3, Snapshot.of(metadata));
+        Message message = new Message.InstallSnapshot(from, 2, term, Snapshot.of(metadata));
         return peer.send(Payload.of(HEADS, new SnapshotHead(handshake, message, size)));
     }
 
@@ -279,6 +284,60 @@ class SnapshotTransferTest {
         newer.send(chunk(2, (byte) 3, (byte) 4)).send(end(data));
         assertHolds(newer, data);
         assertThat(receiving.data(METADATA.id())).isEqualTo(data);
+    }
+
+    @Test
+    void aLaterLeaderTakesThePlaceOfAnEarlierOneThatIsStillSending() throws Exception {
+        GrpcTransport b = open(config(2, receiving), receiver);
+        RawPeer earlier = announce(b, 4);
+        assertHolds(earlier);
+
+        assertHolds(announce(b, 3, 1003, 4, at(30), 4));
+
+        assertThat(receiving.dropped).containsExactly(METADATA.id());
+        assertThat(earlier.end().getCode()).isEqualTo(Status.Code.ABORTED);
+        assertThat(announce(b, 4).end().getDescription()).isEqualTo("a leader of a later term is sending its snapshot");
+    }
+
+    @Test
+    void theNodeHearsOfAStoredSnapshotEvenIfItsTransferIsReplaced() throws Exception {
+        GrpcTransport b = open(config(2, receiving), receiver);
+        receiver.fill();
+        announce(b, 1).send(chunk(0, (byte) 1)).send(end((byte) 1));
+        receiver.awaitRefusals();
+        assertHolds(announce(b, 3, 1003, 4, at(30), 4));
+
+        receiver.makeRoom();
+
+        assertThat(receiver.next()).isEqualTo(install(1, 2));
+    }
+
+    @Test
+    void aSenderShowsThatItIsAliveWhileItReadsWhatTheReceiverHolds() throws Exception {
+        byte[] data = {1, 2, 3, 4};
+        sending.put(METADATA, data);
+        GrpcTransport b = open(config(2, receiving), receiver);
+        sendHalf(b, 1, METADATA);
+        GrpcTransport a = open(config(1, sending).chunkBytes(1), sender);
+        a.setPeer(2, b.boundAddress());
+
+        a.send(0, install(1, 2));
+
+        assertThat(RecordingInbound.next(sender.snapshots)).isEqualTo(STORED);
+        assertThat(receiving.writes).containsExactly(0, 0, 1, 1);
+        assertThat(receiving.data(METADATA.id())).isEqualTo(data);
+    }
+
+    @Test
+    void aSenderThatStaysSilentWhenItResumesMustBeginAgain() throws Exception {
+        GrpcTransport b = open(config(2, receiving).snapshotStallTimeout(Duration.ofSeconds(1)), receiver);
+        sendHalf(b, 1, METADATA);
+        RawPeer silent = announce(b, 4);
+        assertHolds(silent, (byte) 1, (byte) 2);
+
+        assertThat(silent.end().getCode()).isEqualTo(Status.Code.DEADLINE_EXCEEDED);
+
+        assertHolds(announce(b, 4));
     }
 
     @Test
