@@ -11,7 +11,7 @@ import java.util.function.BooleanSupplier;
 
 /** What a {@link Nemesis} does to {@link DiskMachines} alone. Each fault comes with a checkpoint or a transfer that meets it. */
 final class CheckpointFaults {
-    static final Set<Fault> ALL = EnumSet.range(Fault.FAILED_CHECKPOINT, Fault.UNREADABLE_CHECKPOINT);
+    static final Set<Fault> ALL = EnumSet.range(Fault.FAILED_CHECKPOINT, Fault.NEW_LEADER_IN_TRANSFER);
 
     /** About as many operations on its disk as a member needs to take or to receive a checkpoint. */
     private static final int OPERATIONS = 50;
@@ -109,9 +109,41 @@ final class CheckpointFaults {
                 machines.setStartsOnHeap(false);
                 upgradeSoon(host, chance);
             }
+            case NEW_LEADER_IN_TRANSFER -> {
+                int receiver = host == cluster.leader() ? (host + 1) % cluster.hosts() : host;
+                Reception reception = cluster.host(receiver).reception();
+                reception.limitRoom(
+                        text -> cluster.violated(Invariant.ROOM_SUFFICES, "host " + receiver + ": " + text));
+                leaveBehind(receiver, chance, () -> {
+                    reception.setSlowness(chance.split());
+                    reception.atNextBegin(() -> after(Duration.ZERO, () -> changeLeader(receiver, chance)));
+                    within(10, chance, reception::recover);
+                });
+            }
             default -> throw new IllegalArgumentException(fault + " is no fault of checkpoints");
         }
         return true;
+    }
+
+    /** Hands leadership to a third host, or ends the leader's process. Sometimes the receiver's ends soon after. */
+    private void changeLeader(int receiver, SplittableRandom chance) {
+        int leader = cluster.leader();
+        int third = chance.nextInt(cluster.hosts());
+        while (cluster.hosts() > 2 && (third == leader || third == receiver)) {
+            third = (third + 1) % cluster.hosts();
+        }
+        if (leader < 0) {
+            return;
+        }
+        long successor = cluster.id(third);
+        if (successor == 0 || chance.nextInt(4) == 0) {
+            cluster.kill(leader);
+        } else {
+            cluster.onMember(leader, "Raft.transferLeadership/1", raft -> raft.transferLeadership(successor));
+        }
+        if (chance.nextInt(4) == 0) {
+            within(2, chance, () -> cluster.kill(receiver));
+        }
     }
 
     private void upgradeSoon(int host, SplittableRandom chance) {

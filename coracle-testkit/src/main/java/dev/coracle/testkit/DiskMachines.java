@@ -145,7 +145,7 @@ final class DiskMachines {
      * When all faults have ended, restarts the members that are still on the heap, and those whose files may have rotted
      * unnoticed. Then the leader must take checkpoints, and nobody may keep a second one.
      */
-    void settle(Stage stage, Availability.Writer writer) {
+    void settle(Stage stage) {
         // An abandoned backup holds its checkpoint for a minute.
         long untilNanos = cluster.time().plus(Simulation.CALM).plusMinutes(1).toNanos();
         startsOnHeap = false;
@@ -167,14 +167,6 @@ final class DiskMachines {
                         Invariant.ONE_CHECKPOINT_KEPT,
                         cluster.time().toNanos() < untilNanos,
                         "host " + host + " keeps " + list(host, CHECKPOINTS));
-                // A crash may leave a second snapshot until the next one. Other directories must go without that.
-                long snapshots = list(host, SimulatedCluster.SNAPSHOTS).stream()
-                        .filter(DiskMachines::isSnapshot)
-                        .count();
-                if (snapshots >= list(host, CHECKPOINTS).size()) {
-                    writer.write(host, index -> {});
-                    cluster.onMember(host, "Raft.snapshot/0", Raft::snapshot);
-                }
                 cluster.run(Stage.STEP);
             }
         }

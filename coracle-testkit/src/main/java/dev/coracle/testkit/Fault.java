@@ -143,5 +143,7 @@ public enum Fault {
     /** In a cluster that moves from the heap to the disk, a member is rolled back for a while. */
     BACK_TO_HEAP,
     /** Reading one file of the leader's checkpoint fails for a while. */
-    UNREADABLE_CHECKPOINT
+    UNREADABLE_CHECKPOINT,
+    /** The leader changes during a slow transfer, to a host that from now on has room for just two copies of the state. */
+    NEW_LEADER_IN_TRANSFER
 }

@@ -17,6 +17,7 @@ final class Host {
     private final Events events;
     private final SplittableRandom random;
     private final HostClock clock;
+    private final Reception reception;
     private SimDisk disk = new SimDisk();
     private @Nullable SimProcess process;
     private boolean powerIsOff;
@@ -44,6 +45,7 @@ final class Host {
         this.events = events;
         this.random = random;
         this.clock = new HostClock(events, random.nextLong(1L << 40));
+        this.reception = new Reception(events);
     }
 
     String address() {
@@ -61,6 +63,10 @@ final class Host {
 
     SimDisk disk() {
         return disk;
+    }
+
+    Reception reception() {
+        return reception;
     }
 
     /** Puts in a new, empty disk. */
@@ -259,6 +265,7 @@ final class Host {
         applicationThrows = false;
         nextCommandThrows = false;
         failingCheckpoints = 0;
+        reception.recover();
         clock.setDrift(0);
         disk.clearFault();
         disk.setCapacity(Long.MAX_VALUE);

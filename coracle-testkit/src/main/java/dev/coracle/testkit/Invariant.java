@@ -77,5 +77,7 @@ public enum Invariant {
     /** No member whose machine is on the heap receives a checkpoint, or starts with one. */
     NO_CHECKPOINT_ON_HEAP,
     /** When all faults have ended, a member keeps one checkpoint and nothing of others. */
-    ONE_CHECKPOINT_KEPT
+    ONE_CHECKPOINT_KEPT,
+    /** When all faults have ended, room for two copies of the state is enough to receive a checkpoint. */
+    ROOM_SUFFICES
 }

@@ -213,6 +213,7 @@ final class Nemesis {
         for (int i = 0; i < cluster.hosts(); i++) {
             cluster.pause(i, Duration.ZERO);
             cluster.host(i).recover();
+            cluster.host(i).reception().calm();
         }
     }
 
@@ -488,7 +489,8 @@ final class Nemesis {
                     LOST_CHECKPOINT_FILE,
                     NO_HARD_LINKS,
                     BACK_TO_HEAP,
-                    UNREADABLE_CHECKPOINT -> checkpoints != null && checkpoints.strike(fault, host, chance);
+                    UNREADABLE_CHECKPOINT,
+                    NEW_LEADER_IN_TRANSFER -> checkpoints != null && checkpoints.strike(fault, host, chance);
         };
     }
 

@@ -448,6 +448,7 @@ final class SimulatedNetwork {
         private final Map<Long, List<byte[]>> outgoing = new HashMap<>();
         private final List<Long> flushed = new ArrayList<>();
         private final Set<Long> removed = new HashSet<>();
+        private final List<Transfer> incoming = new ArrayList<>();
         private final Map<Long, RefusalCode> refusedBy = new HashMap<>();
 
         /** Whether the listener was told last that a peer is connected, by its id. */
@@ -796,6 +797,15 @@ final class SimulatedNetwork {
 
         private void receive(
                 Message.InstallSnapshot install, SnapshotStore.Source source, Endpoint target, String address) {
+            if (target.incoming.stream().anyMatch(other -> other.install.term() > install.term())) {
+                fail(install, source);
+                return;
+            }
+            for (Transfer other : List.copyOf(target.incoming)) {
+                if (other.install.term() < install.term()) {
+                    other.end(true);
+                }
+            }
             SnapshotStore.Sink sink;
             try {
                 sink = target.binding.snapshots().create(0, install.snapshot().metadata());
@@ -804,47 +814,85 @@ final class SimulatedNetwork {
                 fail(install, source);
                 return;
             }
-            passOn(install, source, source.data(), sink, target, address);
+            Transfer transfer = new Transfer(install, source, sink, target, address);
+            target.incoming.add(transfer);
+            target.process.host().reception().onBegin();
+            transfer.passOn();
         }
 
-        private void passOn(
-                Message.InstallSnapshot install,
-                SnapshotStore.Source source,
-                InputStream data,
-                SnapshotStore.Sink sink,
-                Endpoint target,
-                String address) {
-            boolean broken = process.hasEnded()
-                    || closed
-                    || isCut(process.host().address(), address)
-                    || happens(conditions.lost);
-            boolean done = false;
-            if (!broken) {
+        /**
+         * A snapshot on its way from here. As in the gRPC transport, it gives way to one of a later term. As with an older
+         * member, it goes on when its sender ceases to lead.
+         */
+        private final class Transfer {
+            private final Message.InstallSnapshot install;
+            private final SnapshotStore.Source source;
+            private final InputStream data;
+            private final SnapshotStore.Sink sink;
+            private final Endpoint target;
+            private final String address;
+            private boolean begun;
+
+            Transfer(
+                    Message.InstallSnapshot install,
+                    SnapshotStore.Source source,
+                    SnapshotStore.Sink sink,
+                    Endpoint target,
+                    String address) {
+                this.install = install;
+                this.source = source;
+                this.data = source.data();
+                this.sink = sink;
+                this.target = target;
+                this.address = address;
+            }
+
+            void passOn() {
+                if (!target.incoming.contains(this)) {
+                    return;
+                }
+                if (process.hasEnded()
+                        || closed
+                        || isCut(process.host().address(), address)
+                        || happens(conditions.lost)) {
+                    end(true);
+                    return;
+                }
+                Reception reception = target.process.host().reception();
                 try {
                     byte[] chunk = data.readNBytes(CHUNK_BYTES);
-                    sink.data().write(chunk);
-                    if (chunk.length < CHUNK_BYTES) {
+                    if (chunk.length == 0) {
                         sink.commit();
-                        done = true;
+                        target.process.after(reception.delayNanos(), () -> target.offer(List.of(install), 0));
+                        end(false);
+                        return;
+                    }
+                    if (begun) {
+                        sink.data().write(chunk);
+                    } else {
+                        begun = true;
+                        reception.writeFirst(target.process.host().disk(), sink.data(), chunk, source.size());
                     }
                 } catch (IOException | StorageException e) {
                     if (e instanceof StorageException storage) {
                         target.binding.listener().storageFailed(storage);
                     }
-                    broken = true;
+                    end(true);
+                    return;
                 }
+                target.process.arrivesOrBreaks(delay() + reception.delayNanos(), this::passOn, () -> {
+                    if (target.incoming.remove(this)) {
+                        fail(install, source);
+                    }
+                });
             }
-            if (broken || done) {
+
+            void end(boolean failed) {
+                target.incoming.remove(this);
                 sink.close();
                 close(source);
-                if (done) {
-                    target.offer(List.of(install), 0);
-                }
-                report(install, !done);
-                return;
+                report(install, failed);
             }
-            target.process.arrivesOrBreaks(
-                    delay(), () -> passOn(install, source, data, sink, target, address), () -> fail(install, source));
         }
 
         private void fail(Message.InstallSnapshot install, SnapshotStore.Source source) {

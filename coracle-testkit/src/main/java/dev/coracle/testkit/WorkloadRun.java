@@ -148,7 +148,7 @@ final class WorkloadRun<C, R extends @Nullable Object, S extends StateMachine<C,
             stage.recover(untilNanos);
         }
         stage.awaitCalls(untilNanos + Simulation.CALM.toNanos());
-        cluster.diskMachines().ifPresent(machines -> machines.settle(stage, inspections::write));
+        cluster.diskMachines().ifPresent(machines -> machines.settle(stage));
         stage.compareStates();
         new Aftermath(cluster, operator, new SplittableRandom(~seed)).run();
         while (!canBeReadEverywhere()) {

@@ -54,7 +54,19 @@ final class CheckpointBugs {
                     Invariant.ONE_CHECKPOINT_KEPT,
                     "CheckpointStore.java",
                     "releaser.execute(hold::close);",
-                    "if (!whole) { releaser.execute(hold::close); }"));
+                    "if (!whole) { releaser.execute(hold::close); }"),
+            bug(
+                    "a checkpoint that the node has ignored is not deleted",
+                    Invariant.ROOM_SUFFICES,
+                    "CheckpointStore.java",
+                    "snapshots.delete(group, id);",
+                    ""),
+            bug(
+                    "a checkpoint keeps deleted files although a leader's does not fit",
+                    Invariant.ROOM_SUFFICES,
+                    "CheckpointSink.java",
+                    "onLackOfRoom.run();",
+                    ""));
 
     private CheckpointBugs() {}
 

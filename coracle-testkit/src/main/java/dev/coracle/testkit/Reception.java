@@ -1,0 +1,125 @@
+package dev.coracle.testkit;
+
+import dev.coracle.node.Disk;
+import dev.coracle.node.DiskFile;
+import dev.coracle.sim.SimDisk;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * How a host receives snapshots: how fast, and with how much room. Limited room is what the guide asks for, two copies of the
+ * state. It applies only while the first piece of a snapshot is written, which is when a member looks at it, because the
+ * reserve of a simulated log is larger than any simulated state.
+ */
+final class Reception {
+    private static final Path STATE = SimulatedCluster.DIRECTORY.resolve("state");
+
+    /** For the small files that a checkpoint does not share with the machine. Less than one table. */
+    private static final int SLACK_BYTES = 400;
+
+    /** How long a member may lack room once all faults have ended. */
+    private static final long PATIENCE_NANOS = 100 * Nemesis.TIMEOUT_NANOS;
+
+    private final Events events;
+
+    /** Hears that the room does not suffice; null while there is no limit. */
+    private @Nullable Consumer<String> onStuck;
+
+    /** Decides on delays; null while there are none. */
+    private @Nullable SplittableRandom slowness;
+
+    private Runnable atNextBegin = () -> {};
+    private long calmSinceNanos = Long.MAX_VALUE;
+
+    Reception(Events events) {
+        this.events = events;
+    }
+
+    /** Limits the room for the rest of the run. */
+    void limitRoom(Consumer<String> newOnStuck) {
+        onStuck = newOnStuck;
+    }
+
+    /** Lets each step of a transfer take up to an election timeout; null ends it. */
+    void setSlowness(@Nullable SplittableRandom chance) {
+        slowness = chance;
+    }
+
+    void atNextBegin(Runnable action) {
+        atNextBegin = action;
+    }
+
+    /** Ends all faults. Limited room is none. */
+    void recover() {
+        slowness = null;
+        atNextBegin = () -> {};
+    }
+
+    /** Notes that no further fault will come. */
+    void calm() {
+        calmSinceNanos = events.nowNanos();
+    }
+
+    void onBegin() {
+        events.after(0, atNextBegin);
+        atNextBegin = () -> {};
+    }
+
+    /** How long the next step takes besides. */
+    long delayNanos() {
+        return slowness == null || slowness.nextBoolean() ? 0 : slowness.nextLong(Nemesis.TIMEOUT_NANOS);
+    }
+
+    /** Writes the first piece of a snapshot of {@code sizeBytes}. */
+    void writeFirst(SimDisk disk, OutputStream sink, byte[] piece, long sizeBytes) throws IOException {
+        if (onStuck == null) {
+            sink.write(piece);
+            return;
+        }
+        // Looking at the disk itself would set off its faults.
+        Disk copy = disk.copy().process();
+        Set<ByteBuffer> files = new HashSet<>();
+        long stateBytes = addFiles(copy, STATE, files);
+        long checkpointBytes = addFiles(copy, DiskMachines.CHECKPOINTS, files);
+        long room = Math.max(0, 2 * Math.max(stateBytes, sizeBytes) + SLACK_BYTES - stateBytes - checkpointBytes);
+        long usable = copy.usableSpace(SimulatedCluster.DIRECTORY);
+        long capacity = disk.usedBytes() + usable;
+        disk.setCapacity(disk.usedBytes() + Math.min(room, usable));
+        try {
+            sink.write(piece);
+        } catch (IOException e) {
+            if (room < sizeBytes && events.nowNanos() - PATIENCE_NANOS > calmSinceNanos) {
+                onStuck.accept("it keeps " + copy.list(DiskMachines.CHECKPOINTS) + ", and " + e.getMessage());
+            }
+            throw e;
+        } finally {
+            disk.setCapacity(capacity);
+        }
+    }
+
+    /** Returns the size of the files that are new to the set. Equal files count once, as if links always worked. */
+    private static long addFiles(Disk disk, Path path, Set<ByteBuffer> files) throws IOException {
+        if (!disk.exists(path)) {
+            return 0;
+        }
+        if (disk.attributes(path).kind() == Disk.Attributes.Kind.DIRECTORY) {
+            long bytes = 0;
+            for (String name : disk.list(path)) {
+                bytes += addFiles(disk, path.resolve(name), files);
+            }
+            return bytes;
+        }
+        try (DiskFile file = disk.open(path, Disk.Mode.READ)) {
+            ByteBuffer content = ByteBuffer.allocate((int) file.size());
+            file.read(content, 0);
+            return files.add(content.flip()) ? content.limit() : 0;
+        }
+    }
+}

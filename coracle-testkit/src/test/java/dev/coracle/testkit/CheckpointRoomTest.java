@@ -1,0 +1,71 @@
+package dev.coracle.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.coracle.Codec;
+import dev.coracle.sim.SimDisk;
+import java.time.Duration;
+import java.util.SplittableRandom;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Assertions;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** A member with room for two copies of its state catches up, although the leader changes during its transfer. */
+class CheckpointRoomTest {
+    private static final Duration PATIENCE = Duration.ofSeconds(20);
+
+    static IntStream seeds() {
+        return IntStream.rangeClosed(1, 8);
+    }
+
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seeds")
+    void itCatchesUpAndKeepsOneCheckpoint(int seed) {
+        try (SimulatedCluster<String, String> cluster = new SimulatedCluster<>(
+                seed, RegisterMachine::new, Codec.utf8(), Codec.utf8(), builder -> builder.catchUpEntries(0))) {
+            DiskMachines machines = new DiskMachines(cluster, new SplittableRandom(1));
+            assertThat(machines.comesFromHeap()).isFalse();
+            cluster.setDiskMachines(machines);
+            IntStream.range(0, 3).forEach(host -> cluster.addHost());
+            IntStream.range(0, 3).forEach(host -> cluster.startFirst(host, 3));
+            until(cluster, () -> cluster.leader() >= 0);
+            int leader = cluster.leader();
+            int successor = (leader + 1) % 3;
+            int behind = (leader + 2) % 3;
+            write(cluster, 20);
+            cluster.member(behind).snapshot().join();
+            // Compactions may leave the checkpoint as a second copy.
+            write(cluster, 40);
+            cluster.isolate(behind);
+            write(cluster, 200);
+            cluster.member(leader).snapshot().join();
+            write(cluster, seed % 2);
+            cluster.member(successor).snapshot().join();
+
+            Reception reception = cluster.host(behind).reception();
+            reception.limitRoom(Assertions::fail);
+            reception.setSlowness(new SplittableRandom(seed));
+            reception.atNextBegin(() -> cluster.onMember(
+                    leader, "Raft.transferLeadership/1", raft -> raft.transferLeadership(cluster.id(successor))));
+            cluster.mend();
+
+            until(cluster, () -> machines.counts().installed() > 0 && cluster.leader() == successor);
+            SimDisk disk = cluster.host(behind).disk();
+            until(cluster, () -> disk.durableNames(SimulatedCluster.SNAPSHOTS).size() == 1);
+        }
+    }
+
+    private static void write(SimulatedCluster<String, String> cluster, int commands) {
+        for (int i = 0; i < commands; i++) {
+            cluster.member(cluster.leader())
+                    .propose("put filler " + "x".repeat(200))
+                    .join();
+        }
+    }
+
+    private static void until(SimulatedCluster<?, ?> cluster, BooleanSupplier condition) {
+        assertThat(cluster.runUntil(condition, PATIENCE)).as("%s", cluster).isTrue();
+    }
+}
