@@ -75,6 +75,15 @@ public interface Disk {
         }
     }
 
+    /**
+     * Where a path leads once all symbolic links are followed; the path itself if nothing is there, and by default.
+     *
+     * @throws IOException if it is, or lies below, a link whose target is missing, such as on a volume that is not mounted
+     */
+    default Path realPath(Path path) throws IOException {
+        return path;
+    }
+
     /** Creates a directory and those above it, readable only by the owner. Not durable before {@link #syncDirectory}. */
     void createDirectories(Path directory) throws IOException;
 

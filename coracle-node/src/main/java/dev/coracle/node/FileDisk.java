@@ -8,6 +8,7 @@ import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
@@ -90,8 +91,27 @@ public final class FileDisk implements Disk {
     }
 
     @Override
+    public Path realPath(Path path) throws IOException {
+        try {
+            return path.toRealPath();
+        } catch (NoSuchFileException missing) {
+            for (Path at = path.toAbsolutePath(); at != null && !exists(at); at = at.getParent()) {
+                if (Files.isSymbolicLink(at)) {
+                    throw new FileSystemException(
+                            at.toString(),
+                            null,
+                            "it is a symbolic link to " + Files.readSymbolicLink(at)
+                                    + ", which does not exist. Mount that volume, or correct the link");
+                }
+            }
+            return path;
+        }
+    }
+
+    @Override
     public void createDirectories(Path directory) throws IOException {
-        Files.createDirectories(directory, ownerOnly(directory, "rwx------"));
+        // Older JDKs refuse a link to a directory here (JDK-8294193).
+        Files.createDirectories(realPath(directory), ownerOnly(directory, "rwx------"));
     }
 
     @Override

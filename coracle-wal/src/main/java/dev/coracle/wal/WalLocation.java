@@ -39,7 +39,7 @@ public record WalLocation(Path directory, Path log, Path snapshots, boolean hasS
     public static Optional<WalLocation> find(Disk disk, Path directory, @Nullable Path snapshots) throws IOException {
         List<String> names;
         try {
-            names = disk.list(directory);
+            names = disk.list(disk.realPath(directory));
         } catch (NoSuchFileException | NotDirectoryException e) {
             return Optional.empty();
         }
@@ -47,6 +47,8 @@ public record WalLocation(Path directory, Path log, Path snapshots, boolean hasS
         candidates.add(directory);
         for (Path below : List.of(Path.of(LOG), Path.of("member", LOG))) {
             if (names.contains(below.getName(0).toString())) {
+                // A link to a volume that is not mounted must not pass for a directory without a log.
+                disk.realPath(directory.resolve(below.getName(0)));
                 candidates.add(directory.resolve(below));
             }
         }

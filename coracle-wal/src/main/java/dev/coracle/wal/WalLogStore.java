@@ -1,6 +1,7 @@
 package dev.coracle.wal;
 
 import dev.coracle.node.Agent;
+import dev.coracle.node.Directories;
 import dev.coracle.node.Disk;
 import dev.coracle.node.DiskFile;
 import dev.coracle.node.LogStore;
@@ -148,7 +149,7 @@ public final class WalLogStore implements LogStore {
      * Opens a log, or creates it if its directory is empty or missing. It is locked until it is closed.
      *
      * @param disk where it is
-     * @param directory its segments, and nothing else
+     * @param directory its segments, and nothing else; may be a symbolic link or a mount point
      * @param snapshots the snapshots that its records speak of. What is damaged there is renamed to {@code .broken} if
      *     the log would need it, and what unfinished ones left is deleted.
      * @param options how it is written
@@ -252,13 +253,10 @@ public final class WalLogStore implements LogStore {
     }
 
     private static boolean holdsSegments(Disk disk, Path directory) throws IOException, StorageException {
-        if (!disk.exists(directory)) {
-            return false;
-        }
-        if (!SegmentDirectory.names(disk, directory).isEmpty()) {
+        List<String> names = new ArrayList<>(Directories.contents(disk, directory));
+        if (names.stream().anyMatch(name -> SegmentName.parse(name) != null)) {
             return true;
         }
-        List<String> names = new ArrayList<>(disk.list(directory));
         names.removeIf(name -> name.endsWith(SegmentDirectory.TEMPORARY_SUFFIX));
         if (!names.isEmpty()) {
             throw new StorageException(directory + " holds no log, but files: expected segments like "
@@ -268,22 +266,22 @@ public final class WalLogStore implements LogStore {
         return false;
     }
 
-    /** Makes the first segment in a directory beside, and gives that its name: a log is there whole or not at all. */
+    /**
+     * Writes the first segment under a temporary name and renames it, so that a log is there whole or not at all. The
+     * directory stays in its place, since it may be a link or a mount point.
+     */
     private static void create(Disk disk, Path directory, WalOptions options) throws IOException, StorageException {
-        Path parent = SegmentDirectory.parentOf(directory);
-        Path building = parent.resolve(directory.getFileName() + SegmentDirectory.TEMPORARY_SUFFIX);
-        if (disk.exists(building)) {
-            deleteUnfinished(disk, building, directory);
-        }
-        disk.createDurably(building);
-        SyncedFile.delete(disk, directory);
-        requireSpace(disk, parent, options.segmentBytes(), "the first segment of " + directory);
-        Path path = building.resolve(SegmentName.FIRST.fileName());
-        // The lock is held until the directory has its name, or another process could take it for an unfinished one.
-        try (DiskFile file = disk.open(path, Disk.Mode.CREATE_NEW)) {
-            if (!file.tryLock()) {
+        deleteUnfinished(disk, directory);
+        disk.createDurably(directory);
+        Path path = directory.resolve(UNPREPARED);
+        // The lock is held until the segment has its name, or another process could take it for an unfinished one.
+        try (DiskFile file = disk.open(path, disk.exists(path) ? Disk.Mode.WRITE : Disk.Mode.CREATE_NEW)) {
+            if (!file.tryLock() || holdsSegments(disk, directory)) {
                 throw Damage.inUse(directory);
             }
+            file.truncate(0);
+            SyncedFile.delete(disk, directory);
+            requireSpace(disk, directory, options.segmentBytes(), "the first segment of " + directory);
             fillWithZeros(file, 0, Math.min(FIRST_BYTES, options.segmentBytes()));
             RecordWriter writer = new RecordWriter(file, 0, 0);
             writer.writeChecksum();
@@ -291,18 +289,17 @@ public final class WalLogStore implements LogStore {
             writer.write(RecordType.SNAPSHOT, SnapshotRecordCodec.INSTANCE.encode(SnapshotMetadata.EMPTY));
             writer.flush();
             file.sync();
-            disk.syncDirectory(building);
-            if (disk.exists(directory)) {
-                SegmentDirectory.deleteTemporaries(disk, directory);
-                disk.delete(directory);
-            }
-            disk.rename(building, directory);
-            disk.syncDirectory(parent);
+            disk.rename(path, directory.resolve(SegmentName.FIRST.fileName()));
+            disk.syncDirectory(directory);
         }
     }
 
-    private static void deleteUnfinished(Disk disk, Path building, Path directory)
-            throws IOException, StorageException {
+    /** Deletes the directory beside the log in which etcd and older versions build one. */
+    private static void deleteUnfinished(Disk disk, Path directory) throws IOException, StorageException {
+        Path building = directory.resolveSibling(directory.getFileName() + SegmentDirectory.TEMPORARY_SUFFIX);
+        if (!disk.exists(building) || disk.attributes(building).kind() != Disk.Attributes.Kind.DIRECTORY) {
+            return;
+        }
         for (String name : disk.list(building)) {
             Path path = building.resolve(name);
             try (DiskFile file = disk.open(path, Disk.Mode.WRITE)) {

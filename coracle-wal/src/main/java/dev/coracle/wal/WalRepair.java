@@ -1,5 +1,6 @@
 package dev.coracle.wal;
 
+import dev.coracle.node.Directories;
 import dev.coracle.node.Disk;
 import dev.coracle.node.DiskFile;
 import dev.coracle.node.StorageException;
@@ -18,11 +19,17 @@ public final class WalRepair {
     /** What says which node a directory is, in one that a node of this project has. */
     private static final String IDENTITY = "cluster";
 
+    /** The parts of a data directory that may be links or mount points. */
+    private static final List<String> PARTS = List.of("wal", "snap", "checkpoints", "state");
+
+    private static final String SUFFIX = ".wiped-";
+
     private WalRepair() {}
 
     /**
      * Moves everything into a new directory beside the one that was asked for, {@code NAME.wiped-1} or the next number
-     * that is free.
+     * that is free; into one within it, if it is a volume of its own. A part that is a link or a mount point stays, and its
+     * files are {@linkplain Directories#moveContents moved}.
      *
      * @return that directory
      * @throws StorageException if somebody works with the log, or the system refuses something; what was moved until then
@@ -61,46 +68,53 @@ public final class WalRepair {
     }
 
     private static Path moveAside(Disk disk, WalLocation location) throws IOException {
-        Path target = newTarget(disk, location.directory());
-        disk.createDirectories(target);
-        if (location.isDataDirectory()) {
-            moveChildren(disk, location.directory(), target);
-        } else {
-            Path log = target.resolve(WalLocation.name(location.log()));
-            disk.createDirectories(log);
+        Path directory = location.directory();
+        for (String part : PARTS) {
+            // Before anything is moved: the files on a volume that is not mounted would come back.
+            disk.realPath(directory.resolve(part));
+        }
+        Path target = newTarget(disk, directory);
+        String suffix =
+                WalLocation.name(target).substring(WalLocation.name(directory).length());
+        Path destination = target;
+        if (!location.isDataDirectory()) {
             if (location.hasSnapshots() && !location.snapshots().startsWith(location.log())) {
                 Path snapshots = target.resolve(WalLocation.name(location.snapshots()));
-                disk.createDirectories(snapshots);
-                moveChildren(disk, location.snapshots(), snapshots);
+                Directories.moveContents(disk, location.snapshots(), snapshots, suffix);
             }
             // The segments go last: with them there it is still a log, and moving can be tried again.
-            moveChildren(disk, location.directory(), log);
+            destination = target.resolve(WalLocation.name(location.log()));
+            disk.createDirectories(destination);
         }
-        disk.syncDirectory(target);
-        disk.syncDirectory(SegmentDirectory.parentOf(target));
+        for (String name : disk.list(directory)) {
+            if (PARTS.contains(name)) {
+                Directories.setAside(disk, directory.resolve(name), destination.resolve(name), suffix);
+            } else if (!stays(name)) {
+                disk.rename(directory.resolve(name), destination.resolve(name));
+            }
+        }
+        for (Path changed : List.of(destination, directory, target, SegmentDirectory.parentOf(target))) {
+            disk.syncDirectory(changed);
+        }
         return target;
     }
 
-    private static Path newTarget(Disk disk, Path directory) throws IOException {
-        for (int number = 1; ; number++) {
-            Path target = directory
-                    .toAbsolutePath()
-                    .normalize()
-                    .resolveSibling(WalLocation.name(directory) + ".wiped-" + number);
-            if (!disk.exists(target)) {
-                return target;
-            }
-        }
+    /** Another process may wait for the lock, which holds nothing. */
+    private static boolean stays(String name) {
+        return name.equals(LOCK) || name.equals(Directories.LOST_AND_FOUND) || name.contains(SUFFIX);
     }
 
-    private static void moveChildren(Disk disk, Path from, Path to) throws IOException {
-        for (String name : disk.list(from)) {
-            // Another process may wait for this lock; it holds nothing.
-            if (!name.equals(LOCK)) {
-                disk.rename(from.resolve(name), to.resolve(name));
+    /** Creates a directory to which files can be renamed: the test is whether it can itself be renamed there. */
+    private static Path newTarget(Disk disk, Path directory) throws IOException {
+        Path absolute = directory.toAbsolutePath().normalize();
+        for (int number = 1; ; number++) {
+            String name = WalLocation.name(directory) + SUFFIX + number;
+            Path inside = absolute.resolve(name);
+            Path beside = absolute.resolveSibling(name);
+            if (!disk.exists(inside) && !disk.exists(beside)) {
+                disk.createDirectories(inside);
+                return Directories.tryRename(disk, inside, beside) ? beside : inside;
             }
         }
-        disk.syncDirectory(to);
-        disk.syncDirectory(from);
     }
 }

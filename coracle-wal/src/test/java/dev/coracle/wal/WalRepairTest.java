@@ -71,6 +71,34 @@ final class WalRepairTest {
         assertThat(names(snap)).isEmpty();
     }
 
+    @Test
+    void linksStayAndTheirFilesAreMoved() throws IOException, StorageException {
+        Path data = Files.createDirectory(root.resolve("data"));
+        Path volume = Files.createDirectory(root.resolve("volume"));
+        Files.createDirectory(volume.resolve("lost+found"));
+        Files.createDirectory(data.resolve("lost+found"));
+        Files.createSymbolicLink(data.resolve("wal"), volume);
+        write(data.resolve("wal"), data.resolve("snap"));
+
+        Path target = WalRepair.wipe(disk, find(data));
+
+        assertThat(names(data)).containsExactly("/lost+found", "/wal");
+        assertThat(data.resolve("wal")).isSymbolicLink();
+        assertThat(names(volume)).containsExactly("/lost+found");
+        assertThat(WalVerify.verify(disk, target, null).verdict()).isEqualTo(WalVerdict.SOUND);
+    }
+
+    @Test
+    void nothingIsMovedWhileAVolumeIsMissing() throws IOException, StorageException {
+        Path data = root.resolve("data");
+        write(data.resolve("wal"), data.resolve("snap"));
+        Files.createSymbolicLink(data.resolve("state"), root.resolve("unmounted"));
+        List<String> before = names(root);
+
+        assertThatThrownBy(() -> WalRepair.wipe(disk, find(data))).hasMessageContaining("Mount that volume");
+        assertThat(names(root)).isEqualTo(before);
+    }
+
     /** A node that keeps its name and loses its votes would vote twice. */
     @Test
     void aNodesLogIsNotTakenFromItAlone() throws IOException, StorageException {

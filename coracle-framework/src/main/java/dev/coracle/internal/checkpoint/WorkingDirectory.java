@@ -1,6 +1,7 @@
 package dev.coracle.internal.checkpoint;
 
 import dev.coracle.internal.base.Logging;
+import dev.coracle.node.Directories;
 import dev.coracle.node.Disk;
 import dev.coracle.node.DiskFile;
 import dev.coracle.node.StorageException;
@@ -8,30 +9,47 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The directory in which a machine works. Nothing in it is synced or trusted. Only the applier changes it. */
-final class WorkingDirectory {
+/**
+ * The directory in which a machine works. Nothing in it is synced or trusted. Only the applier changes it. It may be a link or
+ * a mount point.
+ */
+public final class WorkingDirectory {
+    public static final String NAME = "state";
+
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
-    private static final String NAME = "state";
+
+    /** The machine works in this subdirectory if the directory holds more than its files, such as {@code lost+found}. */
+    private static final String SUBDIRECTORY = "work";
 
     /** An empty file beside the directory. Without it, a directory of this name is the user's own. */
     private static final String MARKER = NAME + ".disposable";
 
+    /** The parts of a data directory that must not lie within this one. */
+    private static final List<String> DURABLE_PARTS = List.of("lock", "wal", "log", "snap", Checkpoints.NAME);
+
     private final Disk disk;
     private final Path parent;
-    private final FileTree tree;
+    private final Path root;
     private final Checkpoints checkpoints;
+
+    /** The machine's files. Final after the first {@link #clear}. */
+    private volatile FileTree tree;
+
+    private boolean claimed;
     private boolean warnedOfCopies;
 
     WorkingDirectory(Disk disk, Path dataDirectory, Checkpoints checkpoints) {
         this.disk = disk;
         this.parent = dataDirectory;
-        this.tree = new FileTree(disk, dataDirectory.resolve(NAME));
+        this.root = dataDirectory.resolve(NAME);
+        this.tree = new FileTree(disk, root);
         this.checkpoints = checkpoints;
     }
 
@@ -53,17 +71,49 @@ final class WorkingDirectory {
     /** Creates the directory, or deletes what is in it. */
     void clear() throws IOException, StorageException {
         checkpoints.requireOpen();
+        if (!claimed) {
+            claim();
+            claimed = true;
+        }
         disk.createDirectories(path());
+        tree.deleteContents();
+    }
+
+    /** Makes sure that the directory may be emptied, empties it, and chooses where the machine works. */
+    private void claim() throws IOException, StorageException {
+        disk.createDirectories(root);
+        requireOwnPlace();
         Path marker = parent.resolve(MARKER);
         if (!disk.exists(marker)) {
-            if (!disk.list(path()).isEmpty()) {
-                throw new StorageException(path() + " holds files that no member has put there, and a DiskStateMachine"
+            if (!Directories.contents(disk, root).isEmpty()) {
+                throw new StorageException(root + " holds files that no member has put there, and a DiskStateMachine"
                         + " empties that directory at every start. Move them elsewhere");
             }
             disk.open(marker, Disk.Mode.CREATE_NEW).close();
         }
         disk.syncDirectory(parent);
-        tree.deleteContents();
+        Directories.deleteContents(disk, root);
+        if (!disk.list(root).isEmpty()) {
+            tree = new FileTree(disk, root.resolve(SUBDIRECTORY));
+        }
+    }
+
+    /** Refuses a link or mount through which emptying the directory would delete the member's data. */
+    private void requireOwnPlace() throws IOException, StorageException {
+        Path real = disk.realPath(root);
+        Disk.Attributes own = disk.attributes(real);
+        for (String name : DURABLE_PARTS) {
+            Path part = parent.resolve(name);
+            if (!disk.exists(part)) {
+                continue;
+            }
+            for (Path above = disk.realPath(part); above != null; above = above.getParent()) {
+                if (above.equals(real) || own.isSameFile(disk.attributes(above))) {
+                    throw new StorageException(root + " leads to a directory that also holds " + part + ", and a"
+                            + " DiskStateMachine empties it at every start. Give it a directory of its own");
+                }
+            }
+        }
     }
 
     /** Links the files that never change and that the machine has linked itself, and copies the others. */

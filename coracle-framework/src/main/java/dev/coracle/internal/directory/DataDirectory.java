@@ -3,8 +3,9 @@ package dev.coracle.internal.directory;
 import dev.coracle.StartException;
 import dev.coracle.internal.base.Logging;
 import dev.coracle.internal.checkpoint.Checkpoints;
-import dev.coracle.internal.checkpoint.FileTree;
+import dev.coracle.internal.checkpoint.WorkingDirectory;
 import dev.coracle.internal.settings.Version;
+import dev.coracle.node.Directories;
 import dev.coracle.node.Disk;
 import dev.coracle.node.DiskFile;
 import dev.coracle.node.StorageException;
@@ -21,7 +22,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A node's locked data directory, with the cluster file, the log and the snapshots. For an in-memory node there is no
- * directory, and this only holds the content of the cluster file.
+ * directory, and this only holds the content of the cluster file. The directory and each of its subdirectories may be a
+ * symbolic link or a mount point, so they are listed, emptied and set aside through {@link Directories}.
  */
 public final class DataDirectory implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
@@ -114,6 +116,7 @@ public final class DataDirectory implements AutoCloseable {
         }
         boolean done = false;
         try {
+            checkLinks(disk, path, logName);
             DataDirectory directory = new DataDirectory(disk, path, logName, lock, ClusterFile.read(disk, path));
             directory.readMarkers(disk);
             done = true;
@@ -122,6 +125,23 @@ public final class DataDirectory implements AutoCloseable {
             if (!done) {
                 close(lock);
             }
+        }
+    }
+
+    /** Refuses a link whose target is missing, which would pass for an empty part. Warns of files that are links. */
+    private static void checkLinks(Disk disk, Path path, String logName) throws StorageException {
+        try {
+            for (String name : List.of(logName, SNAPSHOTS, Checkpoints.NAME)) {
+                disk.realPath(path.resolve(name));
+            }
+            for (String name : List.of(ClusterFile.NAME, ShapeFile.NAME, StartHistory.NAME, logName + SYNCED_SUFFIX)) {
+                Path file = path.resolve(name);
+                if (disk.exists(disk.realPath(file)) && disk.attributes(file).kind() == Disk.Attributes.Kind.OTHER) {
+                    LOG.warn("{} is a link, which the member may replace by a file: link only directories", file);
+                }
+            }
+        } catch (IOException e) {
+            throw ClusterFile.ioFailure("use", path, e);
         }
     }
 
@@ -176,10 +196,19 @@ public final class DataDirectory implements AutoCloseable {
         return path;
     }
 
-    /** The free disk space, or -1 if it is unknown. */
+    /** The free space on the fullest of the volumes that hold the directory and its parts, or -1 if it is unknown. */
     public long usableBytes() {
+        if (disk == null) {
+            return -1;
+        }
         try {
-            return disk == null ? -1 : disk.usableSpace(path);
+            long least = disk.usableSpace(path);
+            for (String name : List.of(logName, SNAPSHOTS, Checkpoints.NAME, WorkingDirectory.NAME)) {
+                if (disk.exists(path.resolve(name))) {
+                    least = Math.min(least, disk.usableSpace(path.resolve(name)));
+                }
+            }
+            return least;
         } catch (IOException e) {
             return -1;
         }
@@ -319,9 +348,8 @@ public final class DataDirectory implements AutoCloseable {
         Disk storage = Objects.requireNonNull(disk);
         try {
             for (String name : List.of(WAL, OTHER_LOG, SNAPSHOTS)) {
-                // The folders themselves may be links or mount points.
                 if (storage.exists(path.resolve(name))) {
-                    new FileTree(storage, path.resolve(name)).deleteContents();
+                    Directories.deleteContents(storage, path.resolve(name));
                     storage.syncDirectory(path.resolve(name));
                 }
                 if (storage.exists(path.resolve(name + SYNCED_SUFFIX))) {
@@ -396,25 +424,31 @@ public final class DataDirectory implements AutoCloseable {
     private boolean holdsFiles(Path directory) throws StorageException {
         try {
             return disk != null
-                    && disk.exists(directory)
-                    && disk.list(directory).stream().anyMatch(name -> !name.endsWith(TEMPORARY_SUFFIX));
+                    && Directories.contents(disk, directory).stream()
+                            .anyMatch(name -> !name.endsWith(TEMPORARY_SUFFIX));
         } catch (IOException e) {
             throw ClusterFile.ioFailure("list", directory, e);
         }
     }
 
     /**
-     * Renames the files of a former member so that a new one can start here; nothing is deleted. The cluster file is
-     * renamed last, so that the operation is repeated after a crash.
+     * Renames the files of a former member so that a new one can start here, on the same volumes; nothing is deleted. The
+     * cluster file is renamed last, so that the operation is repeated after a crash.
      */
     public synchronized void setAside(long id) throws StorageException {
         String suffix = ".left-" + Long.toUnsignedString(id);
         Disk storage = Objects.requireNonNull(disk, "an in-memory node has no files to set aside");
+        List<String> files = List.of(StartHistory.NAME, ClusterFile.NAME);
         for (String name : List.of(WAL, OTHER_LOG, SNAPSHOTS, Checkpoints.NAME, StartHistory.NAME, ClusterFile.NAME)) {
             Path from = path.resolve(name);
             try {
                 if (storage.exists(from)) {
-                    storage.rename(from, freeName(storage, name + suffix));
+                    Path to = freeName(storage, name + suffix);
+                    if (files.contains(name)) {
+                        storage.rename(from, to);
+                    } else {
+                        Directories.setAside(storage, from, to, suffix);
+                    }
                 }
                 storage.syncDirectory(path);
             } catch (IOException e) {

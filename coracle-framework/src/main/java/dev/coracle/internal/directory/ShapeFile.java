@@ -22,6 +22,8 @@ import org.slf4j.LoggerFactory;
  * a member also starts if the file is damaged or cannot be written.
  */
 public final class ShapeFile {
+    static final String NAME = "shape";
+
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
     /** Far more than any application's types need. */
@@ -40,7 +42,7 @@ public final class ShapeFile {
     public ShapeFile(Disk disk, DataDirectory directory) {
         this.disk = disk;
         this.directory = directory;
-        this.path = directory.path().resolve("shape");
+        this.path = directory.path().resolve(NAME);
     }
 
     /** Refuses codecs that would misread the directory. Precedes the start's record. */

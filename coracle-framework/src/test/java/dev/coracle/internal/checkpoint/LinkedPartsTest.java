@@ -1,0 +1,142 @@
+package dev.coracle.internal.checkpoint;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.coracle.Cluster;
+import dev.coracle.Codec;
+import dev.coracle.Raft;
+import dev.coracle.RaftBuilder;
+import dev.coracle.StoppedMember;
+import dev.coracle.node.FileDisk;
+import dev.coracle.node.StorageException;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Data directories that are links to new volumes, as are all of their parts. */
+class LinkedPartsTest {
+    private static final List<String> PARTS = List.of("wal", "snap", "checkpoints", "state");
+
+    @TempDir
+    Path root;
+
+    private Path volume(String member, String part) {
+        return root.resolve(member + "-" + part);
+    }
+
+    private Path link(String member) throws IOException {
+        Files.createDirectories(volume(member, "data").resolve("lost+found"));
+        Path data = Files.createSymbolicLink(root.resolve(member), volume(member, "data"));
+        for (String part : PARTS) {
+            Files.createDirectories(volume(member, part).resolve("lost+found"));
+            Files.createSymbolicLink(data.resolve(part), volume(member, part));
+        }
+        return data;
+    }
+
+    private void assertVolumesAreUsed(String member) throws IOException {
+        for (String part : PARTS) {
+            assertThat(root.resolve(member).resolve(part)).isSymbolicLink();
+            assertThat(new FileDisk().list(volume(member, part)))
+                    .as(part)
+                    .contains("lost+found")
+                    .hasSizeGreaterThan(1);
+        }
+    }
+
+    private RaftBuilder<String, Long, FileJournal> builder(String member) {
+        return Raft.builder(new FileJournal(), Codec.utf8(), Codec.int64())
+                .raftAddress(Cluster.freeAddresses(1).get(0))
+                .dataDirectory(root.resolve(member))
+                .tickInterval(Duration.ofMillis(20))
+                .requestTimeout(Cluster.PATIENCE)
+                .segmentBytes(64 << 10);
+    }
+
+    /** Adds a line, takes a snapshot, and returns all lines. */
+    private static List<String> write(Raft<String, Long, FileJournal> raft, String line) {
+        raft.propose(line).join();
+        List<String> lines = raft.read(journal -> List.copyOf(journal.lines)).join();
+        raft.snapshot().join();
+        return lines;
+    }
+
+    private List<String> startAndWrite(String member, String line) throws Exception {
+        try (var raft = builder(member).start()) {
+            return write(raft, line);
+        }
+    }
+
+    @Test
+    void aMemberStartsAndIsRecoveredAndRestoredOnTheVolumes() throws Exception {
+        Path data = link("a");
+        startAndWrite("a", "one");
+        ByteArrayOutputStream backup = new ByteArrayOutputStream();
+        try (StoppedMember stopped = StoppedMember.open(data)) {
+            stopped.backup(backup);
+            stopped.beginNewCluster();
+        }
+        assertThat(startAndWrite("a", "two")).containsExactly("one", "two");
+        assertVolumesAreUsed("a");
+
+        Path restored = link("b");
+        byte[] bytes = backup.toByteArray();
+        assertThatThrownBy(() -> StoppedMember.restore(new ByteArrayInputStream(bytes, 0, bytes.length - 1), restored))
+                .isInstanceOf(IOException.class);
+        StoppedMember.restore(new ByteArrayInputStream(bytes), restored);
+        assertThat(startAndWrite("b", "three")).containsExactly("one", "three");
+        assertVolumesAreUsed("b");
+    }
+
+    @Test
+    void aMemberThatLeftJoinsAgainOnTheSameVolumes() throws Exception {
+        Path data = link("b");
+        try (var first = builder("a").start()) {
+            try (var second = builder("b").join(first.raftAddress()).start()) {
+                write(second, "one");
+                second.leave().join();
+            }
+            try (var again = builder("b").join(first.raftAddress()).start()) {
+                assertThat(write(again, "two")).containsExactly("one", "two");
+            }
+        }
+        assertVolumesAreUsed("b");
+        assertThat(data.resolve("wal.left-2")).isDirectoryContaining("glob:**.wal");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"data", "wal", "snap", "checkpoints", "state"})
+    void aMissingVolumeIsRefusedBeforeAndAfterTheFirstStart(String part) throws Exception {
+        link("a");
+        for (int start = 1; start <= 2; start++) {
+            Path away = Files.move(volume("a", part), root.resolve("away"));
+            assertThatThrownBy(builder("a")::start)
+                    .isInstanceOf(StorageException.class)
+                    .hasMessageContaining("symbolic link to " + volume("a", part) + ", which does not exist");
+            Files.move(away, volume("a", part));
+            assertThat(startAndWrite("a", "line")).hasSize(start);
+        }
+    }
+
+    @Test
+    void aStateThatLeadsToTheCheckpointsIsNotEmptied() throws Exception {
+        Path state = link("a").resolve("state");
+        startAndWrite("a", "one");
+        Files.delete(state);
+        Files.createSymbolicLink(state, volume("a", "checkpoints"));
+
+        assertThatThrownBy(builder("a")::start).hasMessageContaining("Give it a directory of its own");
+
+        Files.delete(state);
+        assertThat(startAndWrite("a", "two")).containsExactly("one", "two");
+    }
+}
