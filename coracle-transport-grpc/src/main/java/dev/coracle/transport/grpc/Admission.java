@@ -13,6 +13,21 @@ public interface Admission {
         return "";
     }
 
+    /** What this node's cluster runs, which it states in its handshakes and requests; by default empty, for nothing. */
+    default String clusterKind() {
+        return "";
+    }
+
+    /**
+     * A handshake or a request states what its sender's cluster runs. Asked before the other methods. A refused caller gets
+     * a {@link CallException} that {@linkplain CallException#isOtherCluster names another cluster}.
+     *
+     * @param clusterKind empty if the sender does not say
+     */
+    default Verdict admitKind(String clusterKind) {
+        return Verdict.ACCEPTED;
+    }
+
     /** A node opens a stream to this one. A place to compare its incarnation and its certificate with what is known. */
     default Verdict admit(Handshake handshake, Connection connection) {
         return Verdict.ACCEPTED;

@@ -33,10 +33,22 @@ public final class GrpcClient implements AutoCloseable {
      * @param credentials for TLS, or {@code InsecureChannelCredentials}
      */
     public static GrpcClient open(long clusterId, ChannelCredentials credentials) {
+        return open(clusterId, "", credentials);
+    }
+
+    /**
+     * A client that is no node, and says in each request what the cluster must run.
+     *
+     * @param clusterId the cluster that it wants, or 0 for whichever it meets
+     * @param clusterKind what the nodes' {@link Admission#admitKind} gets
+     * @param credentials for TLS, or {@code InsecureChannelCredentials}
+     */
+    public static GrpcClient open(long clusterId, String clusterKind, ChannelCredentials credentials) {
         int maxFrameBytes = GrpcTransportConfig.DEFAULT_MAX_FRAME_BYTES;
         NetworkThreads threads = new NetworkThreads(1);
         Dialer dialer = new Dialer(credentials, threads, maxFrameBytes, CallClient.MAX_CONNECTIONS);
-        CallClient calls = new CallClient(threads, dialer, 0, maxFrameBytes, GrpcTransportConfig.DEFAULT_MAX_CALLS);
+        CallClient calls =
+                new CallClient(threads, dialer, 0, clusterKind, maxFrameBytes, GrpcTransportConfig.DEFAULT_MAX_CALLS);
         return new GrpcClient(calls, clusterId, () -> {
             calls.closeStreams();
             dialer.close(CLOSE_MILLIS);

@@ -100,7 +100,8 @@ public final class GrpcTransport implements Transport {
         dialer = new Dialer(config.channelCredentials, threads, config.maxFrameBytes, config.maxConnections);
         outgoing = new OutgoingSnapshots(config.maxOutgoingSnapshots, inbox);
         outgoingResources = newTransferResources();
-        calls = new CallClient(threads, dialer, config.id, config.maxFrameBytes, config.maxCalls);
+        calls = new CallClient(
+                threads, dialer, config.id, config.admission.clusterKind(), config.maxFrameBytes, config.maxCalls);
         client = new GrpcClient(calls, config.clusterId, () -> {});
         try {
             server = new TransportServer(

@@ -14,6 +14,7 @@ import java.util.List;
  * @param address where the opener listens, {@code host:port}; empty if it does not say
  * @param starts ids of the last starts with the opener's data directory, the one at hand last; empty if it does not say
  * @param clusterName the name of the opener's cluster; empty if it does not say
+ * @param clusterKind what the opener's cluster runs; empty if it does not say
  */
 public record Handshake(
         int version,
@@ -24,7 +25,22 @@ public record Handshake(
         long receiver,
         String address,
         List<Long> starts,
-        String clusterName) {
+        String clusterName,
+        String clusterKind) {
+    /** One without the kind of the cluster. */
+    public Handshake(
+            int version,
+            long clusterId,
+            long group,
+            long node,
+            long incarnation,
+            long receiver,
+            String address,
+            List<Long> starts,
+            String clusterName) {
+        this(version, clusterId, group, node, incarnation, receiver, address, starts, clusterName, "");
+    }
+
     /** One without the name of the cluster. */
     public Handshake(
             int version,

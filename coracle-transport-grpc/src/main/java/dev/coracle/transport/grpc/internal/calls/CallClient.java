@@ -37,6 +37,7 @@ public final class CallClient {
     private final Dialer dialer;
     private final NetworkThreads threads;
     private final long from;
+    private final String clusterKind;
     private final int maxRequestBytes;
     private final int maxCalls;
     private final AtomicInteger pendingCalls = new AtomicInteger();
@@ -46,10 +47,12 @@ public final class CallClient {
 
     private boolean closed;
 
-    public CallClient(NetworkThreads threads, Dialer dialer, long from, int maxFrameBytes, int maxCalls) {
+    public CallClient(
+            NetworkThreads threads, Dialer dialer, long from, String clusterKind, int maxFrameBytes, int maxCalls) {
         this.dialer = dialer;
         this.threads = threads;
         this.from = from;
+        this.clusterKind = clusterKind;
         this.maxRequestBytes = maxFrameBytes - Batch.OVERHEAD_BYTES;
         this.maxCalls = maxCalls;
     }
@@ -59,7 +62,7 @@ public final class CallClient {
         if (kind < 0) {
             throw new IllegalArgumentException("kind " + kind + " must not be negative");
         }
-        CallRequest call = new CallRequest(clusterId, from, kind, Bytes.of(request));
+        CallRequest call = new CallRequest(clusterId, from, kind, Bytes.of(request), clusterKind);
         OutgoingCallStream frames = streams.get(address);
         // A large request would delay the others on the shared connection.
         if (frames != null && frames.isOpen() && request.length <= CallPart.FRAME_BYTES / 2) {

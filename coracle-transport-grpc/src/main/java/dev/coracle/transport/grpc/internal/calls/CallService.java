@@ -9,6 +9,7 @@ import dev.coracle.transport.grpc.Verdict;
 import dev.coracle.transport.grpc.internal.local.PeerAdmission;
 import dev.coracle.transport.grpc.internal.wire.CallRequest;
 import dev.coracle.transport.grpc.internal.wire.Payload;
+import dev.coracle.transport.grpc.internal.wire.Statuses;
 import io.grpc.Status;
 import java.time.Duration;
 
@@ -31,6 +32,11 @@ public final class CallService implements RequestDispatcher.Handler {
             reply.refused(Status.FAILED_PRECONDITION.withDescription(
                     PeerAdmission.mismatch(RefusalCode.CLUSTER, "cluster", clusterId, request.clusterId())
                             .text()));
+            return;
+        }
+        Verdict kind = admission.admitKind(request.clusterKind());
+        if (!kind.isAccepted()) {
+            reply.refused(Status.FAILED_PRECONDITION.withDescription(Statuses.OTHER_KIND + kind.text()));
             return;
         }
         Verdict verdict = admission.admitCall(request.from(), request.kind(), connection);

@@ -36,6 +36,7 @@ public final class LocalIdentity {
                 receiver,
                 address,
                 starts,
-                config.admission.clusterName());
+                config.admission.clusterName(),
+                config.admission.clusterKind());
     }
 }

@@ -70,6 +70,10 @@ public final class PeerAdmission {
         if (config.dialect == Dialect.RAFT_RS) {
             return Verdict.refused(RefusalCode.DIALECT, "this cluster speaks raftify's protocol");
         }
+        Verdict kind = config.admission.admitKind(handshake.clusterKind());
+        if (!kind.isAccepted()) {
+            return kind;
+        }
         // Check this before the receiver's id: a member that was removed while it was down may find other nodes at the
         // old addresses.
         Verdict verdict = checkNotRemoved(handshake.node());

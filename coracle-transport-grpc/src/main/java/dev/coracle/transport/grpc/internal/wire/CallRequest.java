@@ -13,8 +13,14 @@ import java.io.IOException;
  *
  * @param clusterId the cluster for which it is meant, or 0 if the caller does not know yet
  * @param from the caller's id, or 0 if it has none
+ * @param clusterKind what the cluster must run, or empty for anything
  */
-public record CallRequest(long clusterId, long from, int kind, Bytes payload) {
+public record CallRequest(long clusterId, long from, int kind, Bytes payload, String clusterKind) {
+    /** A request for a cluster of any kind. */
+    public CallRequest(long clusterId, long from, int kind, Bytes payload) {
+        this(clusterId, from, kind, payload, "");
+    }
+
     public static final Codec<CallRequest> CODEC = new Codec<>(Presence.IMPLICIT) {
         @Override
         protected void write(CallRequest request, ProtobufWriter out) throws IOException {
@@ -22,6 +28,7 @@ public record CallRequest(long clusterId, long from, int kind, Bytes payload) {
             out.uint64(2, request.from);
             out.uint64(3, request.kind);
             out.bytes(4, request.payload);
+            out.string(5, request.clusterKind);
         }
 
         @Override
@@ -30,19 +37,21 @@ public record CallRequest(long clusterId, long from, int kind, Bytes payload) {
             long from = 0;
             long kind = 0;
             Bytes payload = Bytes.EMPTY;
+            String clusterKind = "";
             for (int number = in.next(); number != 0; number = in.next()) {
                 switch (number) {
                     case 1 -> clusterId = in.uint64("CallRequest.cluster_id");
                     case 2 -> from = in.uint64("CallRequest.from");
                     case 3 -> kind = in.counter("CallRequest.kind");
                     case 4 -> payload = Bytes.of(in.bytes("CallRequest.payload"));
+                    case 5 -> clusterKind = in.string("CallRequest.cluster_kind");
                     default -> in.skip();
                 }
             }
             if (kind > Integer.MAX_VALUE) {
                 throw in.malformed("CallRequest.kind", kind + " is more than " + Integer.MAX_VALUE);
             }
-            return new CallRequest(clusterId, from, (int) kind, payload);
+            return new CallRequest(clusterId, from, (int) kind, payload, clusterKind);
         }
     };
 }

@@ -33,6 +33,7 @@ public final class HandshakeCodec extends Codec<Handshake> {
         out.string(8, handshake.address());
         out.uint64s(9, handshake.starts());
         out.string(11, handshake.clusterName());
+        out.string(12, handshake.clusterKind());
     }
 
     @Override
@@ -46,6 +47,7 @@ public final class HandshakeCodec extends Codec<Handshake> {
         long receiver = 0;
         String address = "";
         String clusterName = "";
+        String clusterKind = "";
         List<Long> starts = new ArrayList<>();
         for (int number = in.next(); number != 0; number = in.next()) {
             switch (number) {
@@ -59,6 +61,7 @@ public final class HandshakeCodec extends Codec<Handshake> {
                 case 8 -> address = in.string("Handshake.address");
                 case 9 -> in.uint64s(starts, "Handshake.starts");
                 case 11 -> clusterName = in.string("Handshake.cluster_name");
+                case 12 -> clusterKind = in.string("Handshake.cluster_kind");
                 default -> in.skip();
             }
         }
@@ -74,6 +77,7 @@ public final class HandshakeCodec extends Codec<Handshake> {
                 receiver,
                 address,
                 List.copyOf(starts),
-                clusterName);
+                clusterName,
+                clusterKind);
     }
 }

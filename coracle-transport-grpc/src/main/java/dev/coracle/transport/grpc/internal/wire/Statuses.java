@@ -10,6 +10,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Translates gRPC statuses into texts and exceptions, and holds the status texts that peers recognise. */
 public final class Statuses {
+    /** Begins the refusal of a request for a cluster of another kind. Part of the protocol. */
+    public static final String OTHER_KIND = "kind: ";
+
     /** Sent to peers at an orderly shutdown. They compare this text and {@link #STARTING} to choose a log level. */
     public static final String CLOSING = "the node is closing";
 
@@ -28,7 +31,8 @@ public final class Statuses {
         if (refused) {
             // All versions refuse with this code and these words, which makes them part of the protocol.
             if (status.getCode() == Status.Code.FAILED_PRECONDITION
-                    && text(status).startsWith("cluster: it is ")) {
+                    && (text(status).startsWith("cluster: it is ")
+                            || text(status).startsWith(OTHER_KIND))) {
                 return CallException.otherCluster(text);
             }
             boolean overloaded = status.getCode() == Status.Code.RESOURCE_EXHAUSTED;
