@@ -150,7 +150,8 @@ public final class ClusterClient implements AutoCloseable {
 
     /**
      * Writes a backup of the cluster, as {@link Raft#backup} does, from the first member that delivers one. Waits up to an
-     * hour for a snapshot, and a minute for each MiB of it.
+     * hour for a snapshot, and a minute for each MiB of it. No further member is asked once one that was asked has stopped or
+     * hangs.
      *
      * @param out stays open
      * @throws IOException what the stream throws, or what the last member that was asked said

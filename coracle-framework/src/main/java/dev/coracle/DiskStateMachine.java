@@ -39,7 +39,7 @@ public interface DiskStateMachine<C, R extends @Nullable Object> extends StateMa
      * Names must be printable ASCII without colons and backslashes, and not {@code .coracle-copies}. Empty directories are
      * not kept.
      *
-     * <p>An exception fails only this snapshot.
+     * <p>Whatever this throws, even an {@link Error}, fails only this snapshot.
      */
     void checkpoint(Path target) throws Exception;
 

@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 public interface QueryableStateMachine<C, R extends @Nullable Object> extends StateMachine<C, R> {
     /**
      * Answers a question, and changes nothing. Runs between two commands on the thread that applies them, so it must be quick.
-     * The message of what it throws reaches the client in a {@link CommandRefusedException}; the member continues.
+     * The message of what it throws reaches the client in a {@link CommandRefusedException}; the member continues. A query
+     * that hangs costs its member the leadership, and is refused instead of being repeated at the next leader.
      */
     R query(C query);
 

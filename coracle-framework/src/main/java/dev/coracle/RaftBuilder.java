@@ -242,6 +242,15 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
         return this;
     }
 
+    /**
+     * What the cluster runs: joiners, clients and data directories of another kind are refused. Default {@link
+     * ClusterKind#APPLICATION}, which keeps stores out but not other applications.
+     */
+    public RaftBuilder<C, R, S> kind(ClusterKind value) {
+        settings.kind = Objects.requireNonNull(value, "kind").toString();
+        return this;
+    }
+
     /** How long a request may take that names no time of its own. Greater than 0, default 5 s. */
     public RaftBuilder<C, R, S> requestTimeout(Duration value) {
         settings.requestTimeout = positive("requestTimeout", value);

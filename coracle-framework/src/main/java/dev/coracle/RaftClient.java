@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p>A client stays with the cluster that answers it first. It moves only to a restored or recovered cluster of the same name at
+ * <p>A client stays with the first cluster in which it finds a leader. It moves only to a later restored or recovered cluster of the same name at
  * one of the given addresses, when no known member of the old cluster answers, and logs a warning then.
  *
  * <p>Clusters of raft-rs's dialect, and members of versions before this class, have no such clients.
@@ -52,6 +52,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
         private final Codec<R> results;
         private final List<String> addresses = new ArrayList<>();
         private String clusterName = "";
+        private ClusterKind kind = ClusterKind.APPLICATION;
         private @Nullable ChannelCredentials credentials;
         private @Nullable Executor callbackExecutor;
         private Duration requestTimeout = Duration.ofSeconds(5);
@@ -82,12 +83,18 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
         }
 
         /**
-         * Accepts only a cluster with this {@link RaftBuilder#clusterName}. By default the first cluster that answers is accepted.
+         * Accepts only a cluster with this {@link RaftBuilder#clusterName}. By default the first one with a leader is accepted.
          *
          * @throws IllegalArgumentException if the name is blank
          */
         public Builder<C, R> clusterName(String value) {
             clusterName = ClusterIdentity.requireName(value);
+            return this;
+        }
+
+        /** Accepts only a cluster of this {@link RaftBuilder#kind}. By default that is any application, but no store. */
+        public Builder<C, R> kind(ClusterKind value) {
+            kind = Objects.requireNonNull(value, "kind");
             return this;
         }
 
@@ -170,7 +177,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
                 builder.addresses,
                 builder.clusterName,
                 world.clock(),
-                world.networks().caller(builder.credentials),
+                world.networks().caller(builder.credentials, builder.kind.toString()),
                 world.threads().worker("coracle-client"),
                 world.threads().dependents());
         commands = new CommandSender<>(

@@ -12,8 +12,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A {@link ValueStateMachine} needs no snapshot code.
  *
  * <p>All methods are called by one thread, the applier's; only a pinned state is written by another. An exception out of
- * any of them stops the node, since the states of the members could differ from there. To refuse a command, return a result
- * that says so, or throw a {@link CommandRefusedException}.
+ * {@code apply} or {@code restore} stops the node, since the states of the members could differ from there. To refuse a command,
+ * return a result that says so, or throw a {@link CommandRefusedException}. Whatever {@code snapshot} or its pinned state throws
+ * fails only that snapshot, so they must not change the state.
  *
  * <p>A machine may be started again after its member has stopped. For that the applier itself pins and writes up to 1 MiB of
  * its first state, once; a failure there stops nothing. A later start that finds no snapshot restores that state before

@@ -133,6 +133,16 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
 
         /** Calls in nobody's name. */
         Caller caller(@Nullable ChannelCredentials credentials);
+
+        /**
+         * Like {@link #caller(ChannelCredentials)}, for calls that clusters of another kind must refuse. The default
+         * implementation ignores the kind.
+         *
+         * @param clusterKind the text of a {@link ClusterKind}
+         */
+        default Caller caller(@Nullable ChannelCredentials credentials, String clusterKind) {
+            return caller(credentials);
+        }
     }
 
     /** The machine's. */

@@ -118,7 +118,7 @@ class MutatedEncodingsTest {
                 ROUNDS,
                 VersionCall.Answer::decode);
         ByteWriter ticket = new ByteWriter();
-        new Ticket(0x77, 3, 1, peers()).write(ticket);
+        new Ticket(0x77, 3, 1, peers(), "store").write(ticket);
         mutate(mutations, ticket.toByteArray(), ROUNDS, bytes -> Ticket.read(new ByteReader(bytes)));
         mutate(mutations, TaskCodec.failure(new Failure(Failure.Kind.NOT_LEADER, 2, "node 2 leads")), ROUNDS, bytes -> {
             Failure failure = TaskCodec.readFailure(new ByteReader(bytes));
@@ -148,7 +148,8 @@ class MutatedEncodingsTest {
                 peers(),
                 confirmed,
                 new ClusterFile.Past(new TreeSet<>(List.of(4L)), 5),
-                new Version(3, 2));
+                new Version(3, 2),
+                "application:a.b=c");
         FileDisk disk = new FileDisk();
         sound.write(disk, directory);
         Path file = directory.resolve(ClusterFile.NAME);

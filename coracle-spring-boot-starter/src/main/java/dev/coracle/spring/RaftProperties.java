@@ -1,5 +1,6 @@
 package dev.coracle.spring;
 
+import dev.coracle.ClusterKind;
 import dev.coracle.Member;
 import dev.coracle.RaftBuilder;
 import dev.coracle.RaftClient;
@@ -32,6 +33,8 @@ import org.springframework.util.unit.DataSize;
  * @param requireData Whether to refuse an empty data directory, which a volume that is not mounted looks like.
  * @param ignoreCluster Releases a founder that stopped because another cluster called it: the id that the error names.
  * @param clusterName Name of the cluster, the same on all members. Default "default".
+ * @param applicationName Name of the application. Members, clients and data directories with another name are refused. A store
+ *     ignores it.
  * @param dialect Whose bytes a new cluster speaks: native, or raft-rs for clusters with members of raftify.
  * @param priority How much this member is to lead, compared with the others. Default 0.
  * @param requestTimeout How long a request may take that names no time of its own. Default 5s.
@@ -76,6 +79,7 @@ record RaftProperties(
         @DefaultValue("false") boolean requireData,
         @Nullable String ignoreCluster,
         @Nullable String clusterName,
+        @Nullable String applicationName,
         @Nullable Dialect dialect,
         @Nullable Long priority,
         @Nullable Duration requestTimeout,
@@ -158,6 +162,7 @@ record RaftProperties(
         set(acceptCodecShape, builder::acceptCodecShape);
         set(skipEntry, entries -> entries.forEach(builder::skipEntry));
         set(clusterName, builder::clusterName);
+        set(applicationName, name -> builder.kind(kind(name, group)));
         set(dialect, builder::dialect);
         set(priority, builder::priority);
         set(requestTimeout, builder::requestTimeout);
@@ -185,6 +190,7 @@ record RaftProperties(
             throw new IllegalArgumentException(
                     group.nameOf(Client.ADDRESSES) + ": give the address of at least one member");
         }
+        set(applicationName, name -> builder.kind(kind(name, group)));
         Integer entryBytes = maxEntryBytes == null ? null : toInt(group.nameOf("maxEntryBytes"), maxEntryBytes);
         try {
             builder.addresses(clientAddresses());
@@ -194,6 +200,14 @@ record RaftProperties(
             set(maxPendingBytes, size -> builder.maxPendingBytes(size.toBytes()));
         } catch (IllegalArgumentException e) {
             throw group.renamed(e);
+        }
+    }
+
+    private static ClusterKind kind(String name, Group group) {
+        try {
+            return ClusterKind.application(name);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(group.nameOf("applicationName") + ": " + e.getMessage(), e);
         }
     }
 

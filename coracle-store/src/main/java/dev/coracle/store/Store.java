@@ -1,5 +1,6 @@
 package dev.coracle.store;
 
+import dev.coracle.ClusterKind;
 import dev.coracle.Codec;
 import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
@@ -77,7 +78,7 @@ public interface Store extends AutoCloseable {
         /**
          * Starts a member, as {@link RaftBuilder#start()} does.
          *
-         * @param member sets at least the address and the directory. The store sets the command check, the entry size and the callback executor itself.
+         * @param member sets at least the address and the directory. The store sets the kind, the command check, the entry size and the callback executor itself.
          */
         public Store start(Consumer<RaftBuilder<?, ?, ?>> member) throws StartException, StorageException {
             World actual = world == null ? World.real() : world;
@@ -101,7 +102,7 @@ public interface Store extends AutoCloseable {
             RaftClient.Builder<Request, Reply> builder =
                     RaftClient.builder(Wire.REQUESTS, Wire.REPLIES).requestTimeout(requestTimeout);
             client.accept(builder);
-            builder.maxEntryBytes(Wire.MAX_ENTRY_BYTES).callbackExecutor(Runnable::run);
+            builder.kind(ClusterKind.STORE).maxEntryBytes(Wire.MAX_ENTRY_BYTES).callbackExecutor(Runnable::run);
             return open(new RemoteCluster(builder.open(actual)), actual);
         }
 

@@ -11,19 +11,27 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedInputStream;
 import java.util.zip.CheckedOutputStream;
 
 /**
  * The backup format: magic, version, a length-prefixed {@link BackupHead}, the snapshot data, the length-prefixed
- * entries that follow the snapshot, and a CRC-32C of everything before it.
+ * entries that follow the snapshot, and a CRC-32C of everything before it. The length-prefixed kind of the cluster and
+ * another CRC-32C may follow; older versions do not read that far.
  */
 public final class Backup {
     /** "CoraBack" */
     private static final long MAGIC = 0x43_6f_72_61_42_61_63_6bL;
 
     private static final int VERSION = 1;
+
+    /**
+     * Announces the kind, in the first byte of the header: the top of a time that no version uses. Without it, reading an
+     * older backup would take bytes from the stream that belong to the application, or wait for them.
+     */
+    private static final byte KIND_FOLLOWS = 0x40;
 
     private Backup() {}
 
@@ -44,13 +52,19 @@ public final class Backup {
         DataOutputStream out = new DataOutputStream(checked);
         out.writeLong(MAGIC);
         out.writeInt(VERSION);
-        writePiece(head.encode(), out);
+        byte[] header = head.encode();
+        header[0] = head.kind().isEmpty() ? 0 : KIND_FOLLOWS;
+        writePiece(header, out);
         long copied = data.transferTo(out);
         if (copied != head.dataBytes()) {
             throw new IOException("the snapshot has " + copied + " bytes instead of " + head.dataBytes());
         }
         entries.forEach(entry -> writePiece(EtcdCodec.INSTANCE.entries().encode(entry), out));
         out.writeInt((int) checked.getChecksum().getValue());
+        if (!head.kind().isEmpty()) {
+            writePiece(head.kind().getBytes(StandardCharsets.UTF_8), out);
+            out.writeInt((int) checked.getChecksum().getValue());
+        }
         out.flush();
     }
 
@@ -63,7 +77,8 @@ public final class Backup {
     public static final class Reader {
         private final CheckedInputStream checked;
         private final DataInputStream in;
-        private final BackupHead head;
+        private final boolean kindFollows;
+        private BackupHead head;
 
         /** Reads the header. */
         public Reader(InputStream source) throws IOException {
@@ -76,13 +91,19 @@ public final class Backup {
             if (version != VERSION) {
                 throw new IOException("the backup's version " + version + " is not known here: use a newer Coracle");
             }
+            byte[] header = readPiece();
+            kindFollows = header.length > 0 && header[0] == KIND_FOLLOWS;
+            if (kindFollows) {
+                header[0] = 0;
+            }
             try {
-                head = BackupHead.decode(readPiece());
+                head = BackupHead.decode(header);
             } catch (MalformedException e) {
                 throw new IOException("the backup is damaged: " + e.getMessage(), e);
             }
         }
 
+        /** The header. It has the kind only after {@link #readEntries}. */
         public BackupHead head() {
             return head;
         }
@@ -130,6 +151,14 @@ public final class Backup {
                 term = entry.term();
                 sink.accept(entry);
             }
+            verifyChecksum();
+            if (kindFollows) {
+                head = head.withKind(new String(readPiece(), StandardCharsets.UTF_8));
+                verifyChecksum();
+            }
+        }
+
+        private void verifyChecksum() throws IOException {
             int expected = (int) checked.getChecksum().getValue();
             if (in.readInt() != expected) {
                 throw new IOException("the backup is damaged: its checksum does not match its content");

@@ -2,6 +2,7 @@ package dev.coracle.internal.backup;
 
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Kinds;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
@@ -20,6 +21,7 @@ import java.util.List;
  * @param address that member's address
  * @param dataBytes the size of the snapshot data
  * @param lastIndex the index of the last entry in the backup
+ * @param kind what the cluster runs. It is not encoded with the rest, since older versions refuse a longer header
  */
 public record BackupHead(
         long timeMillis,
@@ -29,7 +31,8 @@ public record BackupHead(
         String address,
         SnapshotMetadata snapshot,
         long dataBytes,
-        long lastIndex) {
+        long lastIndex,
+        String kind) {
     public static BackupHead of(
             long timeMillis, ClusterFile file, SnapshotMetadata snapshot, long dataBytes, long lastIndex) {
         return new BackupHead(
@@ -40,7 +43,13 @@ public record BackupHead(
                 file.address(),
                 snapshot,
                 dataBytes,
-                lastIndex);
+                lastIndex,
+                file.kind());
+    }
+
+    public BackupHead withKind(String newKind) {
+        return new BackupHead(
+                timeMillis, clusterName, id, incarnation, address, snapshot, dataBytes, lastIndex, newKind);
     }
 
     /** The cluster file for restoring the backup's member into a new cluster. */
@@ -57,7 +66,8 @@ public record BackupHead(
                 Ids.byId(),
                 Ids.byId(),
                 ClusterFile.Past.NONE,
-                Version.NONE);
+                Version.NONE,
+                kind);
     }
 
     byte[] encode() {
@@ -94,7 +104,15 @@ public record BackupHead(
                 in.bool("autoLeave"));
         SnapshotMetadata snapshot = new SnapshotMetadata(index, term, members);
         BackupHead head = new BackupHead(
-                timeMillis, clusterName, id, incarnation, address, snapshot, in.int64("dataBytes"), in.int64("last"));
+                timeMillis,
+                clusterName,
+                id,
+                incarnation,
+                address,
+                snapshot,
+                in.int64("dataBytes"),
+                in.int64("last"),
+                Kinds.NONE);
         in.end("head");
         ByteReader.require(head.dataBytes >= 0, "dataBytes", head.dataBytes + " must not be less than 0");
         ByteReader.require(

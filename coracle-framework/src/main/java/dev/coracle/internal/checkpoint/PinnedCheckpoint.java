@@ -68,7 +68,7 @@ final class PinnedCheckpoint implements MachineSnapshots.PinnedFiles {
             }
             Set<String> copies = separateCopies(tree, machine);
             taken = new Taken(tree, tree.files(), copies);
-        } catch (Exception e) {
+        } catch (Throwable e) {
             failure = new IOException(
                     "the state machine's checkpoint failed: " + ApplicationCode.describe(e)
                             + ". The log keeps all commands until a later one succeeds",

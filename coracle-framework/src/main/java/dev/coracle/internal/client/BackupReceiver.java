@@ -49,7 +49,11 @@ public final class BackupReceiver extends InputStream {
             session = await(calls.run(OperatorCalls.SNAPSHOT_TIMEOUT, () -> begin(calls, member)));
         }
         try {
-            Backup.write(session.head, new BackupReceiver(calls, session), entries -> {}, out);
+            Backup.write(
+                    session.head.withKind(session.member.list().kind()),
+                    new BackupReceiver(calls, session),
+                    entries -> {},
+                    out);
         } catch (StorageException e) {
             throw new IOException(e.getMessage(), e);
         }

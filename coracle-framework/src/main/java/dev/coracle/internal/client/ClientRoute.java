@@ -72,7 +72,7 @@ public final class ClientRoute extends Route {
             Caller caller,
             World.Worker worker,
             Executor callbacks) {
-        this.cluster = new ClusterBinding(seeds, clusterName, caller, worker);
+        this.cluster = new ClusterBinding(seeds, clusterName, clock, caller, worker);
         this.noLeaderReason = String.join(", ", seeds) + ": no member has reported a leader yet";
         this.clock = clock;
         this.caller = caller;
@@ -194,8 +194,8 @@ public final class ClientRoute extends Route {
             suspects.add(current.found().address());
             suspects.retainAll(cluster.addresses());
         }
-        CompletableFuture<MembersReply> search =
-                ClientSearch.begin(cluster, worker, ClientSearch.Goal.LEADER, suspects);
+        ClientSearch pass = ClientSearch.begin(cluster, worker, ClientSearch.Goal.LEADER, suspects);
+        CompletableFuture<MembersReply> search = pass.result();
         searches.add(search);
         var unused = search.whenComplete((reply, error) -> {
             searches.removeIf(CompletableFuture::isDone);
@@ -204,17 +204,20 @@ public final class ClientRoute extends Route {
                 if (failure.kind() != Failure.Kind.NO_LEADER) {
                     parked().forEach(attempt -> attempt.stop(Replies.failure(failure.kind(), noLeaderReason)));
                 }
+            } else if (error == null && reply.knowsLeader()) {
+                onLeaderFound(reply);
             } else if (error == null) {
-                onSearchResult(reply);
+                List<String> foreign = pass.otherClusters();
+                noLeaderReason = reply.address() + ": no leader is known there"
+                        + (foreign.isEmpty()
+                                ? ""
+                                : "; another cluster listens at " + String.join(", ", foreign)
+                                        + ". If it replaces this one, stop the old members or open a new client");
             }
         });
     }
 
-    private void onSearchResult(MembersReply reply) {
-        if (!reply.knowsLeader()) {
-            noLeaderReason = reply.address() + ": no leader is known there";
-            return;
-        }
+    private void onLeaderFound(MembersReply reply) {
         List.copyOf(searches).forEach(other -> other.cancel(false));
         noLeaderReason = reply.address() + ": no leader answers there, and no other one was found";
         ClientTarget old = target;

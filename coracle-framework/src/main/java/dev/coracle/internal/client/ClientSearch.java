@@ -68,13 +68,11 @@ final class ClientSearch {
     }
 
     /**
-     * Starts a search. It yields the best reply, which may name no leader, or fails with a {@link NoReplyException}.
-     * Cancelling the future ends the search.
+     * Starts a search.
      *
      * @param suspects addresses to ask last, in this order
      */
-    static CompletableFuture<MembersReply> begin(
-            ClusterBinding cluster, World.Worker worker, Goal goal, List<String> suspects) {
+    static ClientSearch begin(ClusterBinding cluster, World.Worker worker, Goal goal, List<String> suspects) {
         ClientSearch search = new ClientSearch(cluster, goal);
         List<String> order = cluster.addresses();
         order.sort(Comparator.comparing(cluster::hasPendingCall).thenComparingInt(suspects::indexOf));
@@ -89,7 +87,20 @@ final class ClientSearch {
         });
         unused = search.result.whenComplete((reply, error) -> calls.cancel(false));
         worker.schedule(search::useFallback, goal.fallbackNanos);
-        return search.result;
+        return search;
+    }
+
+    /** The best reply, which may name no leader, or a {@link NoReplyException}. Cancelling it ends the search. */
+    CompletableFuture<MembersReply> result() {
+        return result;
+    }
+
+    /** The addresses at which another cluster has replied. */
+    List<String> otherClusters() {
+        return failures.entrySet().stream()
+                .filter(failure -> Calls.isOtherCluster(failure.getValue()))
+                .map(Map.Entry::getKey)
+                .toList();
     }
 
     private CompletableFuture<MembersReply> ask(String address) {
@@ -122,6 +133,8 @@ final class ClientSearch {
     }
 
     private void useFallback() {
+        // A member without a leader may have replied before the client was bound to another cluster.
+        replies.values().removeIf(reply -> cluster.id() != 0 && reply.clusterId() != cluster.id());
         // A relay helps only if its leader is unreachable. A leader that replied to this search has denied leading.
         replies.values().stream()
                 .filter(reply ->
@@ -139,12 +152,8 @@ final class ClientSearch {
             return;
         }
         // An overloaded member may still belong to the old cluster.
-        List<String> foreign = failures.values().stream().anyMatch(ClientSearch::isOverloaded)
-                ? List.of()
-                : failures.entrySet().stream()
-                        .filter(failure -> Calls.isOtherCluster(failure.getValue()))
-                        .map(Map.Entry::getKey)
-                        .toList();
+        List<String> foreign =
+                failures.values().stream().anyMatch(ClientSearch::isOverloaded) ? List.of() : otherClusters();
         var unused = cluster.followRestored(foreign, repliesBefore).whenComplete((reply, error) -> {
             if (error == null) {
                 result.complete(reply);

@@ -5,11 +5,13 @@ import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.client.ClusterBinding.MembersReply;
+import dev.coracle.internal.command.QueryTask;
 import dev.coracle.internal.request.Attempt;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.RemoteReply;
 import dev.coracle.internal.request.TaskCodec;
 import dev.coracle.internal.rpc.Calls;
+import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.internal.rpc.StaggeredCalls;
 import dev.coracle.node.Failure;
 import dev.coracle.transport.grpc.CallException;
@@ -26,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  * The member to which a client sends its requests: the leader, or a member that relays to it. Tracks pending calls, and
  * pings the member when it replies to none of them. A call gets its request's whole timeout, and is retried only if the
  * member becomes unresponsive or is replaced: retrying a call that is merely slow would add to the load.
+ *
+ * <p>A query may be the reason why the member has failed. So it is retried only when the member has said that it no longer
+ * leads, or has fallen silent, and never if the member's last reply has named it as its slow query.
  */
 final class ClientTarget {
     private static final long TICK_NANOS = StaggeredCalls.STEP_NANOS;
@@ -73,6 +78,9 @@ final class ClientTarget {
     private volatile boolean repliedSinceTick;
     private volatile boolean silent;
 
+    /** {@link MemberList#slowQuery} in the reply to the last ping. */
+    private volatile long slowQuery;
+
     // Confined to the worker.
     private long ticks;
     private long lastReplyTick;
@@ -80,12 +88,20 @@ final class ClientTarget {
     private int stalledTicks;
     private boolean pinging;
 
+    /** Whether the member led at the last ping, so that a query may have begun since. False if it cannot tell of queries. */
+    private boolean mayBeginQueries;
+
     ClientTarget(MembersReply found, ClientRoute route, Caller caller, Executor callbacks) {
         this.found = found;
         this.relays = !found.isFromLeader();
+        this.mayBeginQueries = mayBeginQueries(found);
         this.route = route;
         this.caller = caller;
         this.callbacks = callbacks;
+    }
+
+    private static boolean mayBeginQueries(MembersReply reply) {
+        return reply.isFromLeader() && reply.list().reportsQueries();
     }
 
     /** The reply that led to the choice of this member. */
@@ -136,12 +152,19 @@ final class ClientTarget {
             long leader = found.list().leader();
             if (error == null) {
                 repliedSinceTick = true;
+                if (isSlowQuery(call)) {
+                    slowQuery = 0;
+                }
                 recordFailure(attempt, reply);
                 attempt.onReply(reply, leader);
             } else {
                 Failure failure = Calls.leaderFailure(error, leader);
                 recordFailure(attempt, failure);
-                attempt.failed(failure);
+                attempt.failed(
+                        failure.kind() == Failure.Kind.UNKNOWN && isSlowQuery(call)
+                                ? QueryTask.notRepeated(
+                                        "was keeping " + found.address() + " busy when that member failed")
+                                : failure);
             }
         });
     }
@@ -246,7 +269,7 @@ final class ClientTarget {
         boolean replaced = route.hasOtherLeaderThan(this);
         for (Call call : oldestFirst()) {
             boolean retryDue = replaced || silentNanos >= call.retryAfterNanos;
-            if (retryDue && call.attempt.task().isIdempotent()) {
+            if (retryDue && call.attempt.task().isIdempotent() && !mayBeHarmful(call)) {
                 fail(
                         call,
                         new Failure(
@@ -255,6 +278,17 @@ final class ClientTarget {
                                 found.address() + ": no answer in time"));
             }
         }
+    }
+
+    private boolean mayBeHarmful(Call call) {
+        return isSlowQuery(call) || (call.attempt.task() instanceof QueryTask<?> && mayBeginQueries && !silent);
+    }
+
+    private boolean isSlowQuery(Call call) {
+        long slow = slowQuery;
+        return slow != 0
+                && call.attempt.task() instanceof QueryTask<?> task
+                && MemberList.fingerprint(task.query()) == slow;
     }
 
     private void ping() {
@@ -269,6 +303,8 @@ final class ClientTarget {
                             if (error == null) {
                                 markAlive();
                                 MembersReply reply = new MembersReply(found.clusterId(), found.address(), list);
+                                slowQuery = list.slowQuery();
+                                mayBeginQueries = mayBeginQueries(reply);
                                 if (!route.cluster().accept(reply) || !hasSameLeader(reply)) {
                                     retire();
                                 }

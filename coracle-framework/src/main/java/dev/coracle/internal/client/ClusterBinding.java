@@ -2,18 +2,22 @@ package dev.coracle.internal.client;
 
 import dev.coracle.Caller;
 import dev.coracle.World;
+import dev.coracle.internal.base.Kinds;
 import dev.coracle.internal.base.Logging;
 import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.rpc.ClusterIdentity;
 import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.internal.rpc.StaggeredCalls;
+import dev.coracle.node.Clock;
 import dev.coracle.raft.RawNode;
 import dev.coracle.transport.grpc.CallException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -24,8 +28,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Binds a client to one cluster. The first acceptable reply fixes the cluster id, and only {@link #followRestored}
- * changes it. Any thread may read {@link #id} and {@link #members}; the rest is confined to the worker, on which
+ * Binds a client to one cluster. The first acceptable reply that names a leader fixes the cluster id, since a
+ * member of a lost cluster may answer for ever without one. Only {@link #followRestored} changes the id.
+ *
+ * <p> Any thread may read {@link #id} and {@link #members}; the rest is confined to the worker, on which
  * futures complete.
  */
 public final class ClusterBinding {
@@ -36,7 +42,7 @@ public final class ClusterBinding {
 
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(3);
     private static final MemberList NO_MEMBERS =
-            new MemberList(RawNode.NONE, List.of(), ClusterIdentity.UNKNOWN, false);
+            new MemberList(RawNode.NONE, List.of(), ClusterIdentity.UNKNOWN, false, Kinds.NONE, 0, 0);
 
     /** The member list that an address returned, and the id of the cluster that was called. */
     record MembersReply(long clusterId, String address, MemberList list) {
@@ -50,11 +56,18 @@ public final class ClusterBinding {
     }
 
     private final List<String> seeds;
+    private final Clock clock;
     private final Caller caller;
     private final World.Worker worker;
 
     /** At most one pending call per address, shared by all searches. */
     private final Map<String, CompletableFuture<MembersReply>> pending = new HashMap<>();
+
+    /** Until the client is bound: the addresses that members without a leader have listed, and their clusters. */
+    private final Map<String, ClusterIdentity> hints = new LinkedHashMap<>();
+
+    /** The clusters that this client has left. */
+    private final Set<Long> left = new HashSet<>();
 
     private volatile long id;
     private volatile MemberList members = NO_MEMBERS;
@@ -62,15 +75,19 @@ public final class ClusterBinding {
     private String name;
     private long replyCount;
 
+    /** The highest term that a member of the cluster has reported. */
+    private long term;
+
     /** @param name the name that the cluster must have, or empty for any */
-    ClusterBinding(List<String> seeds, String name, Caller caller, World.Worker worker) {
+    ClusterBinding(List<String> seeds, String name, Clock clock, Caller caller, World.Worker worker) {
         this.seeds = List.copyOf(seeds);
         this.name = name;
+        this.clock = clock;
         this.caller = caller;
         this.worker = worker;
     }
 
-    /** The cluster's id, or 0 before the first reply. */
+    /** The cluster's id, or 0 before the first reply that names a leader. */
     public long id() {
         return id;
     }
@@ -98,6 +115,7 @@ public final class ClusterBinding {
     List<String> addresses() {
         Set<String> addresses = new LinkedHashSet<>(seeds);
         members.members().forEach(member -> addresses.add(member.address()));
+        addresses.addAll(hints.keySet());
         addresses.remove("");
         return new ArrayList<>(addresses);
     }
@@ -107,7 +125,7 @@ public final class ClusterBinding {
         return pending.containsKey(address);
     }
 
-    /** Asks an address for the members; fails unless a member of this client's cluster replies. */
+    /** Asks an address for the members; fails unless a member of a cluster that this client accepts replies. */
     CompletableFuture<MembersReply> ask(String address) {
         CompletableFuture<MembersReply> reply = pending.get(address);
         if (reply == null) {
@@ -119,17 +137,32 @@ public final class ClusterBinding {
     }
 
     private CompletableFuture<MembersReply> bind(String address) {
-        return ClusterProbe.at(caller, address, FIRST_CALL_TIMEOUT)
-                .thenComposeAsync(
-                        found -> {
+        // The address of a member may have been reused, so only a seed address may introduce a cluster.
+        ClusterIdentity hint = seeds.contains(address) ? null : hints.get(address);
+        return (hint == null
+                        ? ClusterProbe.at(caller, address, FIRST_CALL_TIMEOUT)
+                        : CompletableFuture.completedFuture(hint))
+                .thenComposeAsync(found -> id == 0 ? askUnbound(address, found) : askBound(address), worker::execute);
+    }
+
+    private CompletableFuture<MembersReply> askUnbound(String address, ClusterIdentity found) {
+        if (!name.isEmpty() && !name.equals(found.name())) {
+            return CompletableFuture.failedFuture(wrongName(address, found));
+        }
+        return Calls.members(caller, found.id(), address, CALL_TIMEOUT)
+                .thenApplyAsync(
+                        list -> {
+                            MembersReply reply = new MembersReply(found.id(), address, list);
+                            if (id == 0 && !reply.knowsLeader()) {
+                                list.members().forEach(member -> hints.put(member.address(), found));
+                                return reply;
+                            }
                             if (id == 0) {
-                                if (!name.isEmpty() && !name.equals(found.name())) {
-                                    return CompletableFuture.failedFuture(wrongName(address, found));
-                                }
                                 id = found.id();
                                 name = found.name();
+                                hints.clear();
                             }
-                            return askBound(address);
+                            return requireOwn(reply);
                         },
                         worker::execute);
     }
@@ -146,16 +179,15 @@ public final class ClusterBinding {
     private CompletableFuture<MembersReply> askBound(String address) {
         long calledId = id;
         return Calls.members(caller, calledId, address, CALL_TIMEOUT)
-                .thenApplyAsync(
-                        list -> {
-                            MembersReply reply = new MembersReply(calledId, address, list);
-                            if (!accept(reply)) {
-                                throw new CompletionException(
-                                        CallException.otherCluster(address + ": another cluster listens there"));
-                            }
-                            return reply;
-                        },
-                        worker::execute);
+                .thenApplyAsync(list -> requireOwn(new MembersReply(calledId, address, list)), worker::execute);
+    }
+
+    private MembersReply requireOwn(MembersReply reply) {
+        if (!accept(reply)) {
+            throw new CompletionException(
+                    CallException.otherCluster(reply.address() + ": another cluster listens there"));
+        }
+        return reply;
     }
 
     /** Records a reply; returns false if it is not from the client's current cluster. */
@@ -166,6 +198,7 @@ public final class ClusterBinding {
             return false;
         }
         replyCount++;
+        term = Math.max(term, list.term());
         if (!list.isFromOlderMember()) {
             wrapsResults = list.wrapsResults();
         }
@@ -179,7 +212,7 @@ public final class ClusterBinding {
     }
 
     /**
-     * Switches to a restored or recovered cluster of the same name at a seed address, and asks it for its members.
+     * Switches to a later restored or recovered cluster of the same name at a seed address, and asks it for its members.
      * Fails if there is none.
      *
      * @param foreign the addresses at which other clusters replied in a search of all {@link #addresses}
@@ -194,18 +227,32 @@ public final class ClusterBinding {
                 candidates,
                 StaggeredCalls.STEP_NANOS,
                 address -> ClusterProbe.at(caller, address, CALL_TIMEOUT)
-                        .thenComposeAsync(
-                                found -> {
-                                    if (id == old && replyCount == repliesBefore && isSuccessor(found)) {
-                                        follow(found, address);
-                                    }
-                                    return askBound(address);
-                                },
-                                worker::execute));
+                        .thenCompose(found -> Calls.members(caller, found.id(), address, CALL_TIMEOUT)
+                                .thenComposeAsync(
+                                        list -> {
+                                            if (id == old && replyCount == repliesBefore && isSuccessor(found, list)) {
+                                                follow(found, address);
+                                            }
+                                            return askBound(address);
+                                        },
+                                        worker::execute)));
     }
 
-    private boolean isSuccessor(ClusterIdentity found) {
-        return found.id() != id && ClusterIds.isRestored(found.id()) && !name.isEmpty() && name.equals(found.name());
+    private boolean isSuccessor(ClusterIdentity found, MemberList list) {
+        return found.id() != id
+                && ClusterIds.isRestored(found.id())
+                && !name.isEmpty()
+                && name.equals(found.name())
+                && !list.leaderAddress().isEmpty()
+                && !left.contains(found.id())
+                && !isOlder(list.term());
+    }
+
+    /** Whether a restored cluster is older than this client's. Its terms count up from the time of its restore. */
+    private boolean isOlder(long restoredTerm) {
+        return restoredTerm != 0
+                && (restoredTerm < term
+                        || ClusterIds.isFoundedAfter(id, ClusterIds.founded(restoredTerm, -1), clock.timeMillis()));
     }
 
     private void follow(ClusterIdentity found, String address) {
@@ -216,7 +263,9 @@ public final class ClusterBinding {
                 Long.toUnsignedString(id),
                 Long.toUnsignedString(found.id()),
                 address);
+        left.add(id);
         id = found.id();
+        term = 0;
         members = NO_MEMBERS;
     }
 }

@@ -6,6 +6,7 @@ import dev.coracle.MemberReport;
 import dev.coracle.Verification;
 import dev.coracle.World;
 import dev.coracle.internal.base.HostAndPort;
+import dev.coracle.internal.base.Logging;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
@@ -28,11 +29,15 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The requests of a {@code ClusterClient} that go to specific members instead of the leader. Each fails at its deadline
@@ -40,6 +45,8 @@ import java.util.function.Supplier;
  */
 public final class OperatorCalls {
     static final Duration SNAPSHOT_TIMEOUT = Duration.ofHours(1);
+
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
     private static final int MAX_PENDING = 1024;
 
@@ -151,8 +158,9 @@ public final class OperatorCalls {
     }
 
     /**
-     * Runs an operation that may take as long as a snapshot on any one member. If a member fails or exceeds the request
-     * timeout, the next one is asked as well, since its disk may hang.
+     * Runs an operation that takes a snapshot, on any one member. If a member fails or exceeds the request timeout, the next
+     * one is asked as well, since its disk may hang. But the snapshot may also be what stops or hangs a member, so the
+     * operation goes on only while the state machines of all that have got it still respond.
      */
     <T> CompletableFuture<T> atAnyMember(Function<MembersReply, CompletableFuture<T>> work) {
         return run(
@@ -162,12 +170,44 @@ public final class OperatorCalls {
                     order.sort(Comparator.comparing(cluster::hasPendingCall));
                     order.remove(found.address());
                     order.add(0, found.address());
+                    List<MembersReply> asked = new CopyOnWriteArrayList<>();
                     return StaggeredCalls.first(
                             worker,
                             order,
                             timeout.toNanos(),
-                            address -> cluster.ask(address).thenCompose(work));
+                            address -> cluster.ask(address)
+                                    // A member that is stuck already must not be mistaken for a victim of this
+                                    // operation.
+                                    .thenCompose(member -> probeStateMachine(member)
+                                            .thenCompose(responds -> requireUnharmed(asked))
+                                            .thenCompose(unharmed -> {
+                                                asked.add(member);
+                                                return work.apply(member);
+                                            })));
                 }));
+    }
+
+    private CompletableFuture<Void> requireUnharmed(List<MembersReply> asked) {
+        return CompletableFuture.allOf(asked.stream()
+                .map(member -> probeStateMachine(member).exceptionally(error -> {
+                    String text =
+                            member.address() + " has stopped, or its state machine hangs, since it was asked for a"
+                                    + " snapshot. No other member is asked, because that may do the same to it. See that"
+                                    + " member's log; if the snapshot was not the cause, try again";
+                    LOG.warn("{}", text);
+                    throw new CompletionException(new IOException(text, Calls.cause(error)));
+                }))
+                .toArray(CompletableFuture[]::new));
+    }
+
+    /** Fails if a member has stopped, or its state machine is stuck. Too many clients are no sign of either. */
+    private CompletableFuture<byte[]> probeStateMachine(MembersReply member) {
+        Duration limit = timeout.dividedBy(2);
+        byte[] request = Calls.awaitAppliedRequest(0, Attempt.forwardedTimeout(limit.toNanos()));
+        return call(member.clusterId(), member.address(), CallKind.AWAIT_APPLIED, request, limit)
+                .exceptionallyCompose(error -> Calls.is(CallException.Kind.OVERLOADED, error)
+                        ? CompletableFuture.completedFuture(new byte[0])
+                        : CompletableFuture.failedFuture(error));
     }
 
     /** A restored member gets the id of the backup's source, so a slow first connection should not change it. */
@@ -195,7 +235,8 @@ public final class OperatorCalls {
     }
 
     private CompletableFuture<MembersReply> search() {
-        return ClientSearch.begin(cluster, worker, ClientSearch.Goal.MEMBER, List.of());
+        return ClientSearch.begin(cluster, worker, ClientSearch.Goal.MEMBER, List.of())
+                .result();
     }
 
     CompletableFuture<byte[]> call(long clusterId, String address, int kind, byte[] request, Duration limit) {

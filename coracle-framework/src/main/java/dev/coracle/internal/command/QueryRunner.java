@@ -5,8 +5,11 @@ import dev.coracle.CommandRefusedException;
 import dev.coracle.QueryableStateMachine;
 import dev.coracle.StateMachine;
 import dev.coracle.internal.application.ApplicationCode;
+import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.local.NodeSlot;
 import dev.coracle.internal.request.Route;
+import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import java.time.Duration;
@@ -18,19 +21,39 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Puts clients' queries to the state machine, and ends those that it does not answer by their deadlines. Thread-safe. */
+/**
+ * Puts clients' queries to the state machine, and ends those that it does not answer by their deadlines. Thread-safe.
+ *
+ * <p>Clients repeat their queries at a new leader, so one that hangs would hang every member in turn. Invariant: a query
+ * begins only in the term in which it arrived, and while this member leads. Once the member has lost leadership, at most one
+ * query is therefore in the state machine. The member names it to clients that ask, and refuses it for good if it hangs.
+ */
 public final class QueryRunner<C, R extends @Nullable Object> {
     /** How often the deadlines of unanswered queries are checked. */
     private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
+    /** After this time a query counts as slow. Before, a client may confuse it with its own, equal query. */
+    private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    /** Less than the three election timeouts after which the node hands leadership over because of a query. */
+    private static final int HANG_TIMEOUTS = 2;
+
     private final StateMachine<C, R> machine;
     private final Codec<C> commands;
     private final Route route;
+    private final NodeSlot node;
+    private final long hangNanos;
+
+    /** The query that occupies the applier thread, or null. */
+    private volatile @Nullable Running running;
 
     /** The thread that removes a query replies to it. Guarded by itself, like {@link #checking}. */
     private final Set<Unanswered> unanswered = new LinkedHashSet<>();
 
     private boolean checking;
+
+    /** The reply ignores whatever comes after a refusal. */
+    private record Running(byte[] query, long sinceNanos, Reply<?> reply) {}
 
     private final class Unanswered {
         final long deadlineNanos;
@@ -42,17 +65,68 @@ public final class QueryRunner<C, R extends @Nullable Object> {
         }
     }
 
-    public QueryRunner(StateMachine<C, R> machine, Codec<C> commands, Route route) {
+    public QueryRunner(StateMachine<C, R> machine, Codec<C> commands, Route route, NodeSlot node, long electionNanos) {
         this.machine = machine;
         this.commands = commands;
         this.route = route;
+        this.node = node;
+        this.hangNanos = HANG_TIMEOUTS * electionNanos;
     }
 
-    /** Runs a query, and replies now or later. Called on the applier thread. */
-    void run(byte[] query, long deadlineNanos, Reply<R> reply) {
+    /** Runs a query that arrived in a term, and replies now or later. Called on the applier thread. */
+    void run(byte[] query, long term, long deadlineNanos, Reply<R> reply) {
+        long nowNanos = route.nanoTime();
+        // Set before leadership is checked. Other threads check leadership first, so they cannot miss a query that
+        // runs.
+        running = new Running(query, nowNanos, reply);
+        try {
+            if (leads() && node.term() == term) {
+                answer(query, Math.max(0, deadlineNanos - nowNanos), deadlineNanos, reply);
+            } else {
+                reply.failed(new Failure(
+                        Failure.Kind.NOT_LEADER, node.leader(), "leadership was lost before the query began"));
+            }
+        } finally {
+            running = null;
+        }
+    }
+
+    private boolean leads() {
+        return node.leader() == node.id();
+    }
+
+    /** The value of {@link MemberList#slowQuery}. Call it after reading the leader. */
+    public long slowQuery() {
+        Running query = running;
+        return query == null || (leads() && route.nanoTime() - query.sinceNanos < SLOW_NANOS)
+                ? 0
+                : MemberList.fingerprint(query.query);
+    }
+
+    /** Called when the member has stopped leading. Refuses the running query as soon as it counts as hanging. */
+    public void onLeadershipLost() {
+        Running query = running;
+        if (query == null || route.hasStopped()) {
+            return;
+        }
+        long leftNanos = query.sinceNanos + hangNanos - route.nanoTime();
+        if (leftNanos <= 0) {
+            query.reply.failed(QueryTask.notRepeated("has hung the state machine of " + Ids.nameOf(node.id())));
+        } else {
+            route.schedule(
+                    () -> {
+                        if (!leads()) {
+                            onLeadershipLost();
+                        }
+                    },
+                    leftNanos);
+        }
+    }
+
+    private void answer(byte[] query, long leftNanos, long deadlineNanos, Reply<R> reply) {
         CompletableFuture<R> answer;
         try {
-            answer = ApplicationCode.call(bytes -> ask(bytes, deadlineNanos), query);
+            answer = ApplicationCode.call(bytes -> ask(bytes, leftNanos), query);
         } catch (ApplicationCode.FailedException e) {
             reply.failed(refusal(e.thrown()));
             return;
@@ -75,10 +149,11 @@ public final class QueryRunner<C, R extends @Nullable Object> {
         });
     }
 
-    private CompletableFuture<R> ask(byte[] query, long deadlineNanos) {
+    private CompletableFuture<R> ask(byte[] query, long leftNanos) {
         if (machine instanceof QueryableStateMachine<C, R> queryable) {
-            Duration left = Duration.ofNanos(Math.max(0, deadlineNanos - route.nanoTime()));
-            return queryable.queryAsync(commands.decode(query), left).toCompletableFuture();
+            return queryable
+                    .queryAsync(commands.decode(query), Duration.ofNanos(leftNanos))
+                    .toCompletableFuture();
         }
         throw new CommandRefusedException("the state machine does not support client queries: let "
                 + machine.getClass().getName() + " implement QueryableStateMachine");

@@ -9,6 +9,7 @@ import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.TaskCodec;
 import dev.coracle.internal.request.TaskContext;
 import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +23,14 @@ import org.jspecify.annotations.Nullable;
  */
 public record QueryTask<R extends @Nullable Object>(
         byte[] query, Codec<R> results, @Nullable QueryRunner<?, R> runner, boolean mayWait) implements LeaderTask<R> {
+    /** The final refusal of a query that has harmed a member, and would harm the next one too. */
+    public static Failure notRepeated(String harm) {
+        return Replies.failure(
+                Failure.Kind.COMMAND_REFUSED,
+                "the query " + harm + ", so it is not repeated at another member. Make it quick, or answer it on"
+                        + " another thread with queryAsync");
+    }
+
     @Override
     public int kind() {
         return CallKind.QUERY;
@@ -50,7 +59,9 @@ public record QueryTask<R extends @Nullable Object>(
     @Override
     public void perform(TaskContext local, long deadlineNanos, Reply<R> reply) {
         QueryRunner<?, R> machine = Objects.requireNonNull(runner, "a client does not lead");
-        local.node().read(deadlineNanos, Replies.onDone(reply, index -> machine.run(query, deadlineNanos, reply)));
+        long term = local.node().view().term();
+        local.node()
+                .read(deadlineNanos, Replies.onDone(reply, index -> machine.run(query, term, deadlineNanos, reply)));
     }
 
     @Override

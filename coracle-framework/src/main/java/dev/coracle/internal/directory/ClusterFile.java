@@ -3,6 +3,7 @@ package dev.coracle.internal.directory;
 import dev.coracle.Member;
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Kinds;
 import dev.coracle.internal.settings.Version;
 import dev.coracle.node.Disk;
 import dev.coracle.node.DiskFile;
@@ -41,6 +42,7 @@ import org.jspecify.annotations.Nullable;
  * @param confirmed the incarnations that this node confirmed, by id; it must never accept different ones
  * @param past the former members; only for raft-rs's dialect, whose snapshots do not record them
  * @param floor the lowest version that may run in this directory
+ * @param kind what the cluster runs; {@link Kinds#NONE} if an older version wrote the file last
  */
 public record ClusterFile(
         Dialect dialect,
@@ -54,7 +56,8 @@ public record ClusterFile(
         SortedMap<Long, String> peers,
         SortedMap<Long, Long> confirmed,
         Past past,
-        Version floor) {
+        Version floor,
+        String kind) {
     /**
      * The record of former members.
      *
@@ -136,7 +139,25 @@ public record ClusterFile(
                 peers,
                 confirmed,
                 past,
-                floor.max(version));
+                floor.max(version),
+                kind);
+    }
+
+    public ClusterFile withKind(String newKind) {
+        return new ClusterFile(
+                dialect,
+                clusterId,
+                clusterName,
+                id,
+                incarnation,
+                state,
+                address,
+                firstMembers,
+                peers,
+                confirmed,
+                past,
+                floor,
+                newKind);
     }
 
     /** Returns a copy in which this node is the only member of a new cluster. */
@@ -155,7 +176,8 @@ public record ClusterFile(
                 alone,
                 Ids.byId(),
                 past,
-                floor);
+                floor,
+                kind);
     }
 
     /** Returns a copy with new values for the fields that can change within one cluster. */
@@ -177,7 +199,8 @@ public record ClusterFile(
                 newPeers,
                 newConfirmed,
                 newPast,
-                floor);
+                floor,
+                kind);
     }
 
     /** Reads a directory's cluster file; returns null if there is none. */
@@ -243,6 +266,9 @@ public record ClusterFile(
         confirmed.forEach((other, otherIncarnation) ->
                 line(text, "confirmed." + Long.toUnsignedString(other), Long.toHexString(otherIncarnation)));
         // Older versions skip these keys because they contain no dot.
+        if (!kind.isEmpty()) {
+            line(text, "kind", kind);
+        }
         if (!past.removed().isEmpty()) {
             line(
                     text,
@@ -320,7 +346,8 @@ public record ClusterFile(
                             ? Version.NONE
                             : new Version(
                                     Integer.parseInt(value(path, values, "lowest-level")),
-                                    Integer.parseInt(value(path, values, "lowest-application-version"))));
+                                    Integer.parseInt(value(path, values, "lowest-application-version"))),
+                    values.getOrDefault("kind", Kinds.NONE));
         } catch (IllegalArgumentException e) {
             throw damaged(path, e.getMessage());
         }

@@ -5,6 +5,7 @@ import dev.coracle.StartException;
 import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Kinds;
 import dev.coracle.internal.base.Logging;
 import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.ClusterIds;
@@ -158,6 +159,7 @@ public final class FounderCheck {
     private boolean mayBeFirstCluster(Handshake caller, ClusterFile file) {
         return caller.clusterId() != settings.ignoreCluster
                 && (caller.clusterName().isEmpty() || caller.clusterName().equals(file.clusterName()))
+                && Kinds.match(caller.clusterKind(), settings.kind)
                 && !ClusterIds.isFoundedAfter(caller.clusterId(), file.clusterId(), clock.timeMillis());
     }
 

@@ -1,6 +1,7 @@
 package dev.coracle.internal.identity;
 
 import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Kinds;
 import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.local.Contacts;
@@ -52,6 +53,21 @@ public final class PeerAdmission implements Admission {
     @Override
     public String clusterName() {
         return settings.clusterName;
+    }
+
+    @Override
+    public String clusterKind() {
+        return settings.kind;
+    }
+
+    @Override
+    public Verdict admitKind(String clusterKind) {
+        return Kinds.match(settings.kind, clusterKind)
+                ? Verdict.ACCEPTED
+                : Verdict.refused(
+                        RefusalCode.CLUSTER,
+                        "the cluster at this address runs " + Kinds.describe(settings.kind)
+                                + ", but the caller expects " + Kinds.describe(clusterKind) + ". Correct the address");
     }
 
     @Override

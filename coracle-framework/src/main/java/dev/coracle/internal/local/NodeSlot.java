@@ -70,6 +70,11 @@ public final class NodeSlot {
         return running == null ? 0 : running.view().term();
     }
 
+    /** Whether an entry was known to be committed when the log was opened. */
+    public boolean wasRecovered(long index) {
+        return index <= recoveredCommit;
+    }
+
     /** Whether the node has applied all entries that were known to be committed when the log was opened. */
     public boolean hasReplayed() {
         RaftNode running = node;

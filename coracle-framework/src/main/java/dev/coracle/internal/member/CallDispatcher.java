@@ -121,8 +121,15 @@ final class CallDispatcher implements CallHandler {
                         ClusterIdentity cluster = new ClusterIdentity(
                                 directory.member().clusterId(),
                                 directory.member().clusterName());
-                        responder.answer(
-                                new MemberList(node.leader(), view.members(), cluster, tasks.wrapsResults()).encode());
+                        responder.answer(new MemberList(
+                                        node.leader(),
+                                        view.members(),
+                                        cluster,
+                                        tasks.wrapsResults(),
+                                        settings.kind,
+                                        node.term(),
+                                        tasks.slowQuery())
+                                .encode());
                     } else {
                         responder.refuse("a cluster of raft-rs's dialect does not support this kind of client");
                     }
@@ -136,6 +143,11 @@ final class CallDispatcher implements CallHandler {
                                             () -> responder.answer(StatusCall.encode(localStatus.report(status))))));
                 case CallKind.SNAPSHOT -> snapshot(readDeadline(in), responder);
                 case CallKind.DIGEST -> responder.answer(digest.handle(request));
+                case CallKind.TRY_PIN ->
+                    node.readAt(0, readDeadline(in), orRefusal(responder, applied -> {
+                        digest.tryPin();
+                        responder.answer(new byte[0]);
+                    }));
                 case CallKind.BACKUP -> backups.handle(in, responder);
                 default -> tasks.handle(from, kind, in, responder);
             }

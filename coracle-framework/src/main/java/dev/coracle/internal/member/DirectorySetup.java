@@ -7,6 +7,7 @@ import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Kinds;
 import dev.coracle.internal.base.Logging;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.directory.ClusterFile;
@@ -72,6 +73,10 @@ final class DirectorySetup {
         return settings.name(setting);
     }
 
+    private Caller newCaller() {
+        return world.networks().caller(settings.channelCredentials, settings.kind);
+    }
+
     private static StartException contradiction(String text) {
         return new StartException(StartException.Kind.CONTRADICTION, text);
     }
@@ -121,7 +126,10 @@ final class DirectorySetup {
 
     private void requireNoContradiction(ClusterFile found) throws StartException {
         String conflict = null;
-        if (settings.dialect != null && settings.dialect != found.dialect()) {
+        if (!Kinds.match(settings.kind, found.kind())) {
+            conflict = name("dataDirectory") + ": the cluster there runs " + Kinds.describe(found.kind())
+                    + ", but this member runs " + Kinds.describe(settings.kind);
+        } else if (settings.dialect != null && settings.dialect != found.dialect()) {
             conflict = name("dialect") + ": " + ClusterFile.dialectText(settings.dialect)
                     + " is not the dialect of the cluster there, " + ClusterFile.dialectText(found.dialect());
         } else if (!found.clusterName().equals(settings.clusterName)) {
@@ -154,7 +162,7 @@ final class DirectorySetup {
         if (settings.mode instanceof Settings.Mode.Listed || found.dialect() != Dialect.NATIVE || !alone) {
             return;
         }
-        Map<String, byte[]> replies = callAll(settings.seedAddresses(), CallKind.IDENTIFY);
+        Map<String, byte[]> replies = callAll(settings.seedAddresses(), CallKind.IDENTIFY, Kinds.NONE);
         replies.values().removeIf(reply -> belongsTo(settings.ignoreCluster, reply));
         if (!replies.isEmpty() && replies.values().stream().noneMatch(reply -> belongsTo(found.clusterId(), reply))) {
             throw contradiction(name(settings.mode instanceof Settings.Mode.Join ? "join" : "bootstrap") + ": "
@@ -177,10 +185,12 @@ final class DirectorySetup {
      * Calls each address once, except this node's own.
      *
      * @return the replies by address; the reply of a raftify node is empty
+     * @throws StartException if only clusters of another kind reply
      */
-    private Map<String, byte[]> callAll(List<String> addresses, int kind) throws StartException {
+    private Map<String, byte[]> callAll(List<String> addresses, int kind, String clusterKind) throws StartException {
         Map<String, byte[]> replies = new LinkedHashMap<>();
-        try (Caller caller = world.networks().caller(settings.channelCredentials)) {
+        String otherKind = null;
+        try (Caller caller = world.networks().caller(settings.channelCredentials, clusterKind)) {
             Map<String, CompletableFuture<byte[]>> calls = new LinkedHashMap<>();
             for (String address : addresses) {
                 if (!address.equals(ownAddress())) {
@@ -195,11 +205,16 @@ final class DirectorySetup {
                     if (Calls.is(CallException.Kind.UNKNOWN_METHOD, e)) {
                         // A raftify node listens there.
                         replies.put(call.getKey(), new byte[0]);
+                    } else if (Calls.isOtherCluster(e)) {
+                        otherKind = Calls.text(e);
                     }
                 }
             }
         } catch (IllegalArgumentException e) {
             throw new StartException(StartException.Kind.UNREACHABLE, String.valueOf(e.getMessage()), e);
+        }
+        if (otherKind != null && replies.isEmpty()) {
+            throw new StartException(StartException.Kind.REFUSED, name("bootstrap") + ": " + otherKind);
         }
         return replies;
     }
@@ -221,8 +236,8 @@ final class DirectorySetup {
             requireOtherAddress(join.addresses());
             return join(join.addresses(), incarnation, deadlineNanos);
         }
-        List<String> reachable =
-                List.copyOf(callAll(settings.seedAddresses(), CallKind.DIALECT).keySet());
+        List<String> reachable = List.copyOf(callAll(settings.seedAddresses(), CallKind.DIALECT, settings.kind)
+                .keySet());
         if (!reachable.isEmpty()) {
             LOG.info("{} already form a cluster; joining it instead of creating a new one", reachable);
             return join(reachable, incarnation, deadlineNanos);
@@ -251,7 +266,7 @@ final class DirectorySetup {
                     + addresses + " speak, " + ClusterFile.dialectText(detected));
         }
         if (detected == Dialect.RAFT_RS) {
-            try (Caller caller = world.networks().caller(settings.channelCredentials)) {
+            try (Caller caller = newCaller()) {
                 RaftifyTicket ticket =
                         RaftifyTicket.request(world, worker, stopped, caller, addresses, ownAddress(), deadlineNanos);
                 List<Member> members = ticket.members();
@@ -259,7 +274,15 @@ final class DirectorySetup {
             }
         }
         Ticket ticket = ticket(addresses, incarnation, deadlineNanos);
-        return file(detected, ticket.clusterId(), ticket.id(), incarnation, List.of(), ticket.peers());
+        if (!Kinds.match(settings.kind, ticket.kind())) {
+            // The member that relayed the request is older than its leader, or does not know the application's name.
+            throw new StartException(
+                    StartException.Kind.REFUSED,
+                    name("join") + ": the cluster at " + addresses + " runs " + Kinds.describe(ticket.kind())
+                            + ", but this member runs " + Kinds.describe(settings.kind) + ". Correct the address");
+        }
+        return file(detected, ticket.clusterId(), ticket.id(), incarnation, List.of(), ticket.peers())
+                .withKind(Kinds.moreSpecific(settings.kind, ticket.kind()));
     }
 
     private void requireOtherAddress(List<String> addresses) throws StartException {
@@ -294,7 +317,8 @@ final class DirectorySetup {
                 peers,
                 Ids.byId(),
                 ClusterFile.Past.NONE,
-                Version.NONE);
+                Version.NONE,
+                settings.kind);
     }
 
     private static SortedMap<Long, String> addresses(List<Member> members) {
@@ -351,16 +375,18 @@ final class DirectorySetup {
     /** Detects the cluster's dialect from the first address that replies. */
     private Dialect dialectOf(List<String> addresses, long deadlineNanos) throws StartException {
         String lastError = "no request was sent";
-        try (Caller caller = world.networks().caller(settings.channelCredentials)) {
+        try (Caller caller = newCaller()) {
             while (world.clock().nanoTime() - deadlineNanos < 0) {
                 AtomicLong untrusted = new AtomicLong();
+                AtomicLong otherKinds = new AtomicLong();
                 CompletableFuture<Dialect> reply = StaggeredCalls.first(
                         worker,
                         addresses,
                         StaggeredCalls.STEP_NANOS,
-                        address -> dialectAt(caller, address)
-                                .whenComplete((dialect, error) ->
-                                        untrusted.addAndGet(error != null && Calls.isUntrusted(error) ? 1 : 0)));
+                        address -> dialectAt(caller, address).whenComplete((dialect, error) -> {
+                            untrusted.addAndGet(error != null && Calls.isUntrusted(error) ? 1 : 0);
+                            otherKinds.addAndGet(error != null && Calls.isOtherCluster(error) ? 1 : 0);
+                        }));
                 Waits.duringStart(world.threads(), reply, stopped);
                 try {
                     return reply.join();
@@ -369,6 +395,12 @@ final class DirectorySetup {
                         throw invalid;
                     }
                     lastError = Calls.text(e);
+                }
+                if (otherKinds.get()
+                        == addresses.stream()
+                                .filter(address -> !address.equals(ownAddress()))
+                                .count()) {
+                    throw new StartException(StartException.Kind.REFUSED, name("join") + ": " + lastError);
                 }
                 if (untrusted.get() == addresses.size()) {
                     throw new StartException(
@@ -400,7 +432,7 @@ final class DirectorySetup {
 
     private Ticket ticket(List<String> addresses, long incarnation, long deadlineNanos) throws StartException {
         ReserveIdTask task = new ReserveIdTask(settings.clusterName, ownAddress(), incarnation);
-        try (Caller caller = world.networks().caller(settings.channelCredentials)) {
+        try (Caller caller = newCaller()) {
             CompletableFuture<Ticket> ticket =
                     new RelayedRequest<>(caller, worker, world.clock(), addresses, task, deadlineNanos).begin();
             return Waits.forTicket(world.threads(), ticket, stopped);

@@ -11,8 +11,10 @@ import dev.coracle.internal.application.MachineUse;
 import dev.coracle.internal.backup.BackupSender;
 import dev.coracle.internal.backup.BackupSource;
 import dev.coracle.internal.backup.SnapshotTaker;
+import dev.coracle.internal.base.Kinds;
 import dev.coracle.internal.checkpoint.DiskMachine;
 import dev.coracle.internal.command.CommandSender;
+import dev.coracle.internal.command.QueryRunner;
 import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.directory.ShapeFile;
@@ -114,6 +116,7 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
 
     private final PendingRequests requests;
     private final CommandSender<C, R> commands;
+    private final QueryRunner<C, R> queries;
     private final Reads<S> reads;
     private final NodeSlot node;
     private final MemberView view;
@@ -141,6 +144,7 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
             ClusterFile file = new DirectorySetup(
                             settings, world, resources.worker, resources.directory, resources.lifecycle.stopped())
                     .prepare(deadlineNanos);
+            settings.kind = Kinds.moreSpecific(settings.kind, file.kind());
             ShapeFile shape = new ShapeFile(world.disk(), resources.directory);
             shape.check(settings);
             RandomSource backoff = new SplittableRandom(world.random().nextLong())::nextInt;
@@ -209,6 +213,7 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
         versions = new MemberVersions(settings, node, replica, directory, contacts, versionCall, worker, timer, timing);
         gate = VersionGate.ofMember(route, new VersionRaise(floor, versionCall, timing), versions);
         commands = newCommands();
+        queries = new QueryRunner<>(settings.machine, settings.commands, route, node, timing.electionNanos());
         reads = new Reads<>(settings.machine, node, requests, view, network, timer, timing);
 
         leadership = new Leadership(node, replica, this::context, world.threads(), timing);
@@ -224,14 +229,23 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
                 directory,
                 counters,
                 transfers,
-                List.of(founderCheck::warnings, replica.skips()::warnings, protocol::warnings, certificate::warnings),
+                List.of(
+                        founderCheck::warnings,
+                        replica.skips()::warnings,
+                        replica.snapshotGuard()::warnings,
+                        protocol::warnings,
+                        certificate::warnings),
                 timing,
                 settings.version());
         reports = new ReportCollector(status, network, worker, timer, timing);
         snapshots =
                 new SnapshotTaker(this::context, view::members, route, settings.requestTimeout, timing.electionNanos());
         backups = new BackupSource(
-                snapshots, stores::openSnapshot, directory::member, world.clock(), resources.backupWorker);
+                snapshots,
+                stores::openSnapshot,
+                () -> file().withKind(settings.kind),
+                world.clock(),
+                resources.backupWorker);
         digest = new LocalDigest(
                 file.id(),
                 replica::pinDigest,
@@ -328,6 +342,7 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
                         leaderRules,
                         floor,
                         file(),
+                        settings.kind,
                         network,
                         contacts,
                         world.clock(),
@@ -344,7 +359,8 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
             throws StartException, StorageException {
         ListenerNotifier listeners = resources.listeners;
         listeners.watch(view);
-        RaftObserver observer = new LeaderObserver(node, counters, protocol, route, listeners, worker, world.clock());
+        RaftObserver observer =
+                new LeaderObserver(node, counters, protocol, route, queries, listeners, worker, world.clock());
         NodeRunner runner = new NodeRunner(
                 settings, world, directory, shape, stores, replica, machine, network, node, lifecycle, protocol,
                 observer);
@@ -398,6 +414,9 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
                         directory)
                 .start(settings.seedAddresses(), deadlineNanos);
         versions.poll();
+        if (file.kind().isEmpty()) {
+            KindRecorder.watch(replica.replayedKind(), settings.kind, node, directory, worker);
+        }
         if (settings.isOnDisk()) {
             new CheckpointSwitch(node, replica, gate, worker, timing).poll();
         }
@@ -408,7 +427,8 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
         CopyCheck copies = new CopyCheck(contacts, directory, lifecycle, worker, timing);
         PeerAdmission admission =
                 new PeerAdmission(file.id(), settings, replica, directory, contacts, copies, lifecycle);
-        TaskHandler<C, R> tasks = new TaskHandler<>(settings, replica.format(), node, this::context, route, gate);
+        TaskHandler<C, R> tasks =
+                new TaskHandler<>(settings, replica.format(), node, this::context, route, gate, queries);
         World.Binding binding = new World.Binding(
                 file.id(),
                 file.clusterId(),

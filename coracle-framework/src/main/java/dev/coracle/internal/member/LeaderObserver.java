@@ -3,6 +3,7 @@ package dev.coracle.internal.member;
 import dev.coracle.World;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.command.QueryRunner;
 import dev.coracle.internal.local.NodeSlot;
 import dev.coracle.internal.membership.MembershipProtocol;
 import dev.coracle.internal.request.Route;
@@ -22,6 +23,7 @@ final class LeaderObserver implements RaftObserver {
     private final ActivityCounters counters;
     private final MembershipProtocol protocol;
     private final Route route;
+    private final QueryRunner<?, ?> queries;
     private final ListenerNotifier listeners;
     private final World.Worker worker;
     private final Clock clock;
@@ -31,6 +33,7 @@ final class LeaderObserver implements RaftObserver {
             ActivityCounters counters,
             MembershipProtocol protocol,
             Route route,
+            QueryRunner<?, ?> queries,
             ListenerNotifier listeners,
             World.Worker worker,
             Clock clock) {
@@ -38,6 +41,7 @@ final class LeaderObserver implements RaftObserver {
         this.counters = counters;
         this.protocol = protocol;
         this.route = route;
+        this.queries = queries;
         this.listeners = listeners;
         this.worker = worker;
         this.clock = clock;
@@ -51,6 +55,11 @@ final class LeaderObserver implements RaftObserver {
     @Override
     public void onLeader(long leader, long term) {
         counters.leaderChanged(leader, clock.nanoTime());
+        if (leader != node.id()) {
+            // Not on the worker, which may wait for the disk: the refusal must reach the client before it finds the new
+            // leader.
+            route.schedule(queries::onLeadershipLost, 0);
+        }
         worker.execute(() -> {
             long id = node.id();
             if (leader == RawNode.NONE) {

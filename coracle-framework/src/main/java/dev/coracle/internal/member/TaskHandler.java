@@ -1,6 +1,7 @@
 package dev.coracle.internal.member;
 
 import dev.coracle.internal.application.ApplicationCode;
+import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.command.CloseSessionTask;
@@ -22,6 +23,7 @@ import dev.coracle.internal.membership.TransferTask;
 import dev.coracle.internal.records.NullableCodec;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.MemberRoute;
+import dev.coracle.internal.request.OverrunWatchdog;
 import dev.coracle.internal.request.SessionReply;
 import dev.coracle.internal.request.TaskCodec;
 import dev.coracle.internal.request.TaskContext;
@@ -44,6 +46,21 @@ final class TaskHandler<C, R extends @Nullable Object> {
     /** The upper limit for a timeout that a caller requests. */
     static final long MAX_TIMEOUT_NANOS = TimeUnit.HOURS.toNanos(1);
 
+    /**
+     * How long the codec and the check may take for a command of a session. They block the sender's connection, and after
+     * two seconds of silence a client repeats such a command through the other members, where it would block again.
+     */
+    private static final long MAX_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(1400);
+
+    private record SlowCheck(long deadlineNanos, Responder responder) implements OverrunWatchdog.Request {
+        @Override
+        public void overran() {
+            responder.answer(TaskCodec.failure(Replies.failure(
+                    Failure.Kind.OVERLOADED,
+                    "the codec or the command check did not return in time; they must not block")));
+        }
+    }
+
     private final Settings<C, R, ?> settings;
     private final LogFormat format;
     private final NodeSlot node;
@@ -58,19 +75,25 @@ final class TaskHandler<C, R extends @Nullable Object> {
             NodeSlot node,
             Supplier<@Nullable TaskContext> context,
             MemberRoute route,
-            VersionGate gate) {
+            VersionGate gate,
+            QueryRunner<C, R> queries) {
         this.settings = settings;
         this.format = format;
         this.node = node;
         this.context = context;
         this.route = route;
         this.gate = gate;
-        queries = new QueryRunner<>(settings.machine, settings.commands, route);
+        this.queries = queries;
     }
 
     /** Whether the results in replies are wrapped by {@code Codec.nullable}. */
     boolean wrapsResults() {
         return settings.results instanceof NullableCodec;
+    }
+
+    /** See {@link QueryRunner#slowQuery}. */
+    long slowQuery() {
+        return queries.slowQuery();
     }
 
     void handle(long from, int kind, ByteReader in, Responder responder) throws MalformedException {
@@ -86,7 +109,10 @@ final class TaskHandler<C, R extends @Nullable Object> {
             }
             case CallKind.PROPOSE_IN_SESSION -> {
                 byte[] data = in.rest();
-                perform(head, new SessionProposeTask<>(data, settings.results), checkInSession(data), responder);
+                Version needed = checkInTime(data, responder);
+                if (needed != null) {
+                    perform(head, new SessionProposeTask<>(data, settings.results), needed, responder);
+                }
             }
             default -> perform(head, task(from, kind, in), Version.NONE, responder);
         }
@@ -98,6 +124,20 @@ final class TaskHandler<C, R extends @Nullable Object> {
             throw new MalformedException("command", "must be an application command");
         }
         return ApplicationCode.check(command.payload(), settings.commands, settings::checkCommand);
+    }
+
+    /** Checks a command of a session. Returns null if that took so long that the command has been refused meanwhile. */
+    private @Nullable Version checkInTime(byte[] data, Responder responder) throws MalformedException {
+        SlowCheck check = new SlowCheck(route.nanoTime() + MAX_CHECK_NANOS, responder);
+        route.overruns().enter(check);
+        Version needed;
+        boolean inTime;
+        try {
+            needed = checkInSession(data);
+        } finally {
+            inTime = route.overruns().exit(check);
+        }
+        return inTime ? needed : null;
     }
 
     private Version checkInSession(byte[] data) throws MalformedException {

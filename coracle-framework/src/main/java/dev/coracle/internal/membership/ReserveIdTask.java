@@ -55,7 +55,7 @@ public record ReserveIdTask(String clusterName, String address, long incarnation
     private static void ticket(long id, TaskContext local, Reply<Ticket> reply) {
         SortedMap<Long, String> peers = Ids.byId();
         local.replica().membership().table().members().forEach((member, known) -> peers.put(member, known.address()));
-        reply.done(new Ticket(local.file().clusterId(), id, local.node().id(), peers));
+        reply.done(new Ticket(local.file().clusterId(), id, local.node().id(), peers, local.kind()));
     }
 
     @Override

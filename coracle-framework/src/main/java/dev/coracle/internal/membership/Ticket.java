@@ -1,6 +1,7 @@
 package dev.coracle.internal.membership;
 
 import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Kinds;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
@@ -13,11 +14,13 @@ import java.util.SortedMap;
  * @param id the id reserved for the node
  * @param leader the leader that issued the ticket
  * @param peers the members' addresses, by id
+ * @param kind what the leader runs; older versions neither send nor read it
  */
-public record Ticket(long clusterId, long id, long leader, SortedMap<Long, String> peers) {
+public record Ticket(long clusterId, long id, long leader, SortedMap<Long, String> peers, String kind) {
     public void write(ByteWriter out) {
         out.int64(clusterId).int64(id).int64(leader).int32(peers.size());
         peers.forEach((peer, address) -> out.int64(peer).text(address));
+        out.text(kind);
     }
 
     public static Ticket read(ByteReader in) throws MalformedException {
@@ -28,6 +31,6 @@ public record Ticket(long clusterId, long id, long leader, SortedMap<Long, Strin
         for (int i = in.count("peers", 12); i > 0; i--) {
             peers.put(in.int64("peer"), in.text("address"));
         }
-        return new Ticket(clusterId, id, leader, peers);
+        return new Ticket(clusterId, id, leader, peers, in.hasMore() ? in.text("kind") : Kinds.NONE);
     }
 }

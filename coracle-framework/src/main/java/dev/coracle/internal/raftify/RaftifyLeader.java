@@ -10,6 +10,7 @@ import dev.coracle.codec.raftify.RequestIdArgs;
 import dev.coracle.codec.raftify.ResultCode;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.Kinds;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.command.ProposeTask;
 import dev.coracle.internal.directory.DataDirectory;
@@ -156,7 +157,8 @@ public final class RaftifyLeader {
                             directory.member().clusterId(),
                             response.reservedId(),
                             response.leaderId(),
-                            addresses(response.peers())));
+                            addresses(response.peers()),
+                            Kinds.NONE));
                 } catch (CodecException e) {
                     reply.failed(Replies.refused("the leader's ticket cannot be read: " + e.getMessage()));
                 }

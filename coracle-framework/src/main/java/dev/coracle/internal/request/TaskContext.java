@@ -26,6 +26,7 @@ public record TaskContext(
         LeaderRules rules,
         NewcomerCheck newcomers,
         ClusterFile file,
+        String kind,
         Caller caller,
         Contacts contacts,
         Clock clock,

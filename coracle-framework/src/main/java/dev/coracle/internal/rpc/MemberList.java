@@ -1,12 +1,14 @@
 package dev.coracle.internal.rpc;
 
 import dev.coracle.Member;
+import dev.coracle.internal.base.Kinds;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.raft.RawNode;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.zip.CRC32C;
 
 /**
  * The reply to {@link CallKind#MEMBERS}.
@@ -14,8 +16,18 @@ import java.util.List;
  * @param leader the leader's id, or {@link RawNode#NONE} if unknown
  * @param cluster {@link ClusterIdentity#UNKNOWN} from older members, which do not send it
  * @param wrapsResults whether the member's result codec is {@code Codec.nullable}; older members do not send it
+ * @param kind what the member runs; empty from older members, which send none of the following either
+ * @param term the member's term, or 0
+ * @param slowQuery the {@link #fingerprint} of a query that keeps the member's state machine busy, or 0
  */
-public record MemberList(long leader, List<Member> members, ClusterIdentity cluster, boolean wrapsResults) {
+public record MemberList(
+        long leader,
+        List<Member> members,
+        ClusterIdentity cluster,
+        boolean wrapsResults,
+        String kind,
+        long term,
+        long slowQuery) {
     private static final Member.Role[] ROLES = {Member.Role.LEADER, Member.Role.VOTER, Member.Role.LEARNER};
 
     /** The minimum size of an encoded member: id, role and address length. */
@@ -34,12 +46,30 @@ public record MemberList(long leader, List<Member> members, ClusterIdentity clus
         return cluster.id() == 0;
     }
 
+    /** Whether the member's version fills in {@link #slowQuery}. */
+    public boolean reportsQueries() {
+        return !kind.isEmpty();
+    }
+
+    /** Identifies an encoded query by its length and its CRC-32C. Never 0. */
+    public static long fingerprint(byte[] query) {
+        CRC32C checksum = new CRC32C();
+        checksum.update(query);
+        return (query.length + 1L) << Integer.SIZE | checksum.getValue();
+    }
+
     public byte[] encode() {
         ByteWriter out = new ByteWriter().int64(leader).int32(members.size());
         for (Member member : members) {
             out.int64(member.id()).int8(List.of(ROLES).indexOf(member.role())).text(member.address());
         }
-        return out.int64(cluster.id()).text(cluster.name()).bool(wrapsResults).toByteArray();
+        return out.int64(cluster.id())
+                .text(cluster.name())
+                .bool(wrapsResults)
+                .text(kind)
+                .int64(term)
+                .int64(slowQuery)
+                .toByteArray();
     }
 
     /** Ignores trailing bytes, which later versions may add. */
@@ -61,6 +91,14 @@ public record MemberList(long leader, List<Member> members, ClusterIdentity clus
                 ? new ClusterIdentity(in.int64("clusterId"), in.text("clusterName"))
                 : ClusterIdentity.UNKNOWN;
         boolean wrapsResults = in.hasMore() && in.bool("wrapsResults");
-        return new MemberList(leader, List.copyOf(members), cluster, wrapsResults);
+        boolean more = in.hasMore();
+        return new MemberList(
+                leader,
+                List.copyOf(members),
+                cluster,
+                wrapsResults,
+                more ? in.text("kind") : Kinds.NONE,
+                more ? in.int64("term") : 0,
+                more ? in.int64("slowQuery") : 0);
     }
 }

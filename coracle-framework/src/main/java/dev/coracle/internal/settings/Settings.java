@@ -9,6 +9,7 @@ import dev.coracle.RaftListener;
 import dev.coracle.StateMachine;
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.base.HostAndPort;
+import dev.coracle.internal.base.Kinds;
 import dev.coracle.node.StorageObserver;
 import dev.coracle.transport.grpc.GrpcTransportConfig;
 import io.grpc.ChannelCredentials;
@@ -87,6 +88,10 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
     public long priority;
 
     public String clusterName = "default";
+
+    /** What the member runs, see {@link Kinds}. The start adds the name that the data directory has recorded. */
+    public String kind = Kinds.APPLICATION;
+
     public Duration requestTimeout = Duration.ofSeconds(5);
     public Duration tickInterval = Duration.ofMillis(100);
     public int electionTicks = 10;

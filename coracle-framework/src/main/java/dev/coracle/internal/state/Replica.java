@@ -70,6 +70,7 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
     private final HashChain hash = new HashChain();
     private final SkippedEntries skips = new SkippedEntries();
     private final CommandTracker tracker = new CommandTracker();
+    private final ReplayedKind replayedKind = new ReplayedKind();
     private final @Nullable EntryFormatter<C> formatter;
     private final @Nullable Supplier<String> stateText;
     private final LogFormat format;
@@ -77,6 +78,7 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
     private volatile Membership membership = Membership.NONE;
     private Consumer<Membership> onMembership = members -> {};
     private final PinPermit pinPermit = new PinPermit();
+    private final SnapshotGuard guard = new SnapshotGuard();
     private MarkListener marks = (index, nonce) -> {};
     private long lastSkippedIndex;
 
@@ -116,9 +118,17 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
         return tracker;
     }
 
+    public ReplayedKind replayedKind() {
+        return replayedKind;
+    }
+
     /** Called before the applier runs. */
     public void onMark(MarkListener listener) {
         marks = listener;
+    }
+
+    public SnapshotGuard snapshotGuard() {
+        return guard;
     }
 
     public PinPermit pinPermit() {
@@ -268,6 +278,7 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
     }
 
     private R apply(EntryInfo entry, byte[] payload) {
+        replayedKind.onCommand(entry.index(), payload);
         if (skips.take(entry.index())) {
             lastSkippedIndex = entry.index();
             // A session records the refusal, so retries of the command do not reach the state machine either.
@@ -336,7 +347,7 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
 
     @Override
     public PinnedSnapshot snapshot(SnapshotMetadata metadata) {
-        StateMachine.PinnedState state = snapshots.pin(metadata.index(), required());
+        StateMachine.PinnedState state = guard.pin(() -> snapshots.pin(metadata.index(), required()));
         SnapshotHead head = new SnapshotHead(
                 membership.table(),
                 sessions.pin(),
@@ -349,7 +360,7 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
             @Override
             public void writeTo(OutputStream out) throws IOException {
                 format.writeHead(head, out);
-                state.writeTo(new NonClosingStream(out));
+                guard.write(state, new NonClosingStream(out));
             }
 
             @Override
@@ -360,7 +371,7 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
             @Override
             public void close() {
                 try {
-                    state.close();
+                    guard.close(state);
                 } finally {
                     pinPermit.release();
                 }
@@ -390,7 +401,7 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
                 head.table().matches(metadata.confState()),
                 "the members of the snapshot at %d do not match its configuration",
                 metadata.index());
-        snapshots.restore(metadata.index(), head.checkpoint(), data);
+        snapshots.restore(metadata.index(), head.checkpoint(), replayedKind.onSnapshot(metadata.index(), data));
         skips.restoredTo(metadata.index());
         sessions.restore(head.sessions());
         HashChain.Point point = head.hash();

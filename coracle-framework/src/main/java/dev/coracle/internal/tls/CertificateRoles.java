@@ -61,6 +61,7 @@ public record CertificateRoles(List<String> names, String objection) {
             CallKind.SNAPSHOT,
             CallKind.BACKUP,
             CallKind.DIGEST,
+            CallKind.TRY_PIN,
             CallKind.TRANSFER,
             CallKind.REMOVE,
             CallKind.CHANGE_ROLES,

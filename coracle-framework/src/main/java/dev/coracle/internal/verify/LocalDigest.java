@@ -103,6 +103,20 @@ public final class LocalDigest {
         }
     }
 
+    /** Pins the state and releases it, to show that this returns. Called on the applier thread. */
+    public void tryPin() {
+        // A state that is pinned already shows the same.
+        if (permit.tryAcquire()) {
+            try {
+                ApplicationCode.run(code -> code.get().ifPresent(StateMachine.PinnedState::close), pins);
+            } catch (ApplicationCode.FailedException e) {
+                e.log("pinning a snapshot for a verification failed");
+            } finally {
+                permit.release();
+            }
+        }
+    }
+
     private void unpin() {
         StateMachine.PinnedState state = pinned.getAndSet(null);
         if (state != null) {

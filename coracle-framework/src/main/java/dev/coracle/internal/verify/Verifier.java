@@ -7,6 +7,7 @@ import dev.coracle.Verification;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.command.CloseSessionTask;
 import dev.coracle.internal.request.Attempt;
 import dev.coracle.internal.request.PendingRequests;
@@ -14,15 +15,18 @@ import dev.coracle.internal.request.Route;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.state.Replica;
+import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.transport.grpc.CallException;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +35,8 @@ import org.jspecify.annotations.Nullable;
  * Runs one verification, from a member or a client: prepares each member, appends a mark at which they all pin their
  * state, and polls for the digests. The mark closes a session that cannot exist, so released leaders accept it and released
  * members apply it without effect.
+ *
+ * <p>If pinning hangs, the mark would hang all members at once. So one member tries it first.
  */
 public final class Verifier {
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
@@ -69,6 +75,51 @@ public final class Verifier {
                 reply.done(Comparison.of(replies));
             }
         };
+        List<Member> candidates = members.stream()
+                .filter(member -> members.size() > 1)
+                .sorted(Comparator.comparing(member -> member.role() == Member.Role.LEADER))
+                .toList();
+        tryPin(candidates, () -> compare(members, report, reply), (suspect, error) -> {
+            Map<Long, DigestReply> replies = Ids.byId();
+            String spared = "it was not asked, since it might hang like " + Ids.nameOf(suspect.id());
+            members.forEach(member -> replies.put(member.id(), DigestReply.failed(spared)));
+            replies.put(suspect.id(), DigestReply.failed("pinning its state has not returned: " + Calls.text(error)));
+            report.accept(replies);
+        });
+    }
+
+    /** Lets one candidate pin its state. Passes over those that are down, stuck already, or of an older version. */
+    private void tryPin(List<Member> candidates, Runnable next, BiConsumer<Member, Throwable> onSilence) {
+        if (candidates.isEmpty()) {
+            next.run();
+            return;
+        }
+        Member member = candidates.get(0);
+        Runnable tryOthers = () -> tryPin(candidates.subList(1, candidates.size()), next, onSilence);
+        long startNanos = Math.max(1, patienceNanos / 8);
+        var unused = Calls.members(caller, clusterId, member.address(), Duration.ofNanos(startNanos))
+                .whenComplete((list, unreachable) -> {
+                    if (unreachable != null) {
+                        tryOthers.run();
+                        return;
+                    }
+                    byte[] request = new ByteWriter().int64(startNanos).toByteArray();
+                    Duration timeout = Duration.ofNanos(Math.max(1, leftNanos() / 2));
+                    var unusedTrial = Calls.send(
+                                    caller, clusterId, member.address(), CallKind.TRY_PIN, request, timeout)
+                            .whenComplete((answer, error) -> {
+                                if (error == null) {
+                                    next.run();
+                                } else if (Calls.failure(error, member.id()).certainty() == Failure.Certainty.UNKNOWN) {
+                                    onSilence.accept(member, error);
+                                } else {
+                                    tryOthers.run();
+                                }
+                            });
+                });
+    }
+
+    private void compare(List<Member> members, Consumer<Map<Long, DigestReply>> report, Reply<Verification> reply) {
         prepare(members, route.nanoTime() + patienceNanos / 2, prepared -> {
             if (prepared.values().stream().allMatch(one -> one.stage() == DigestReply.Stage.FAILED)) {
                 report.accept(prepared);

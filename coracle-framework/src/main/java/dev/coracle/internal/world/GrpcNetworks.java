@@ -3,6 +3,7 @@ package dev.coracle.internal.world;
 import dev.coracle.Caller;
 import dev.coracle.Network;
 import dev.coracle.World;
+import dev.coracle.internal.base.Kinds;
 import dev.coracle.transport.grpc.GrpcClient;
 import dev.coracle.transport.grpc.GrpcTransport;
 import dev.coracle.transport.grpc.GrpcTransportConfig;
@@ -42,8 +43,13 @@ public final class GrpcNetworks implements World.Networks {
 
     @Override
     public Caller caller(@Nullable ChannelCredentials credentials) {
-        return new GrpcCaller(
-                GrpcClient.open(0, credentials == null ? InsecureChannelCredentials.create() : credentials));
+        return caller(credentials, Kinds.NONE);
+    }
+
+    @Override
+    public Caller caller(@Nullable ChannelCredentials credentials, String clusterKind) {
+        return new GrpcCaller(GrpcClient.open(
+                0, clusterKind, credentials == null ? InsecureChannelCredentials.create() : credentials));
     }
 
     private record GrpcNetwork(GrpcTransport transport) implements Network {

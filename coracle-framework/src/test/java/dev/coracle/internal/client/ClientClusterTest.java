@@ -104,7 +104,15 @@ class ClientClusterTest {
 
     /** Older members end their list before the cluster's id and name. */
     private static byte[] older(int kind, byte[] answer) {
-        int tail = new ByteWriter().int64(0).text("default").toByteArray().length + 1;
+        int tail = new ByteWriter()
+                .int64(0)
+                .text("default")
+                .bool(false)
+                .text("application")
+                .int64(0)
+                .int64(0)
+                .toByteArray()
+                .length;
         return kind == CallKind.MEMBERS ? Arrays.copyOf(answer, answer.length - tail) : answer;
     }
 
@@ -231,6 +239,47 @@ class ClientClusterTest {
             cluster.stop("learner");
             replaceFirst("default");
             assertThatThrownBy(operator.members()::join).hasCauseInstanceOf(IOException.class);
+        }
+    }
+
+    @Test
+    void anOlderRestoredClusterIsNotFollowed() throws Exception {
+        restoreFrom(first);
+        cluster.stop("first");
+        Raft<String, Long, Journal> older = cluster.start("next");
+        older.awaitLeader().join();
+        ByteArrayOutputStream backup = new ByteArrayOutputStream();
+        older.backup(backup);
+        StoppedMember.restore(new ByteArrayInputStream(backup.toByteArray()), cluster.directory("newer"));
+        cluster.start("newer", builder -> builder.raftAddress(address))
+                .awaitLeader()
+                .join();
+        try (ClusterClient operator = ClusterClient.open(List.of(address, older.raftAddress()))) {
+            // Only the newer one may answer first.
+            cluster.stop("next");
+            operator.members().join();
+            cluster.stop("newer");
+            cluster.start("next", builder -> builder.raftAddress(older.raftAddress()))
+                    .awaitLeader()
+                    .join();
+
+            assertThatThrownBy(operator.members()::join).hasCauseInstanceOf(IOException.class);
+        }
+    }
+
+    @Test
+    void aMemberWithoutALeaderDoesNotBindAClient() throws Exception {
+        List<Member> lost = Cluster.listed(3);
+        cluster.startListed(lost.get(0), lost);
+        try (RaftClient<String, Long> client = RaftClient.builder(Codec.utf8(), Codec.int64())
+                        .addresses(lost.get(0).address(), address)
+                        .requestTimeout(Cluster.PATIENCE)
+                        .open();
+                ClusterClient operator = ClusterClient.open(List.of(lost.get(0).address()))) {
+            assertThat(client.propose("one").join()).isOne();
+            assertThat(Cluster.lines(first)).containsExactly("one");
+            // An operator can still look at it.
+            operator.members().join();
         }
     }
 

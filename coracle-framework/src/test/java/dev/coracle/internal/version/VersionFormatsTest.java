@@ -71,9 +71,17 @@ class VersionFormatsTest {
 
     @Test
     void theEndOfTheMemberList() {
-        MemberList list = new MemberList(0, List.<Member>of(), new ClusterIdentity(0x77, "x"), true);
+        MemberList list = new MemberList(
+                0,
+                List.<Member>of(),
+                new ClusterIdentity(0x77, "x"),
+                true,
+                "store",
+                5,
+                MemberList.fingerprint(new byte[] {'a'}));
         assertThat(HEX.formatHex(list.encode()))
-                .isEqualTo("0000000000000000" + "00000000" + "0000000000000077" + "0000000178" + "01");
+                .isEqualTo("0000000000000000" + "00000000" + "0000000000000077" + "0000000178" + "01"
+                        + "0000000573746f7265" + "0000000000000005" + "00000002c1d04330");
     }
 
     @Test

@@ -1,5 +1,6 @@
 package dev.coracle.store.internal.member;
 
+import dev.coracle.ClusterKind;
 import dev.coracle.CommandRefusedException;
 import dev.coracle.EntryInfo;
 import dev.coracle.QueryableStateMachine;
@@ -40,7 +41,10 @@ public final class StoreMachine implements QueryableStateMachine<Request, Reply>
 
     /** Sets what a member of a store must have, whatever the application has set. */
     public void configure(RaftBuilder<Request, Reply, ?> builder) {
-        builder.commandCheck(this::check).maxEntryBytes(Wire.MAX_ENTRY_BYTES).callbackExecutor(Runnable::run);
+        builder.kind(ClusterKind.STORE)
+                .commandCheck(this::check)
+                .maxEntryBytes(Wire.MAX_ENTRY_BYTES)
+                .callbackExecutor(Runnable::run);
     }
 
     /** Lets the machine serve, as soon as its state is bound to this cluster. */

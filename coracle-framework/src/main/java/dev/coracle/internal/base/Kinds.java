@@ -1,0 +1,47 @@
+package dev.coracle.internal.base;
+
+/** Compares and describes the kinds of clusters, in the text form that {@code ClusterKind} has in files and messages. */
+public final class Kinds {
+    /** The kind of older versions and of operators' tools. It matches every kind. */
+    public static final String NONE = "";
+
+    public static final String STORE = "store";
+    public static final String APPLICATION = "application";
+
+    /** Precedes the name of an application. */
+    public static final String NAMED = APPLICATION + ":";
+
+    private static final int MAX_SHOWN_CHARS = 200;
+
+    private Kinds() {}
+
+    public static boolean match(String one, String other) {
+        return one.equals(other) || includes(one, other) || includes(other, one);
+    }
+
+    private static boolean includes(String general, String specific) {
+        return general.isEmpty() || (general.equals(APPLICATION) && specific.startsWith(NAMED));
+    }
+
+    /** Of two kinds that match, the one that says more. */
+    public static String moreSpecific(String one, String other) {
+        return includes(one, other) ? other : one;
+    }
+
+    /** The kind as a part of a sentence. It may come from the network, or from a later version. */
+    public static String describe(String kind) {
+        if (kind.equals(STORE)) {
+            return "a store";
+        }
+        if (kind.equals(APPLICATION)) {
+            return "an application";
+        }
+        return kind.startsWith(NAMED)
+                ? "the application " + quoted(kind.substring(NAMED.length()))
+                : "the unknown kind " + quoted(kind);
+    }
+
+    private static String quoted(String text) {
+        return '"' + text.substring(0, Math.min(text.length(), MAX_SHOWN_CHARS)).replaceAll("\\p{Cc}", " ") + '"';
+    }
+}

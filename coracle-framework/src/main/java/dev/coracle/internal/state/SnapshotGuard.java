@@ -1,0 +1,66 @@
+package dev.coracle.internal.state;
+
+import dev.coracle.StateMachine.PinnedState;
+import dev.coracle.internal.application.ApplicationCode;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Turns whatever the application's snapshot code throws into a failure of that snapshot. Taking one changes no state, and
+ * the log keeps all commands until a later one succeeds, so the member can go on.
+ */
+public final class SnapshotGuard {
+    /** Set if the last snapshot failed in this way. */
+    private volatile @Nullable String warning;
+
+    public List<String> warnings() {
+        String text = warning;
+        return text == null ? List.of() : List.of(text);
+    }
+
+    /** Pins a state. If that fails, so does {@link #write}. */
+    PinnedState pin(Supplier<PinnedState> pin) {
+        try {
+            return ApplicationCode.call(code -> Objects.requireNonNull(code.get(), "snapshot() returned null"), pin);
+        } catch (ApplicationCode.FailedException e) {
+            IOException failure = failed(e.thrown());
+            return out -> {
+                throw failure;
+            };
+        }
+    }
+
+    void write(PinnedState state, OutputStream out) throws IOException {
+        try {
+            state.writeTo(out);
+        } catch (IOException e) {
+            throw e;
+        } catch (Throwable thrown) {
+            if (state instanceof MachineSnapshots.PinnedFiles) {
+                // No code of the application writes a checkpoint.
+                throw thrown;
+            }
+            throw failed(thrown);
+        }
+        warning = null;
+    }
+
+    void close(PinnedState state) {
+        try {
+            ApplicationCode.run(PinnedState::close, state);
+        } catch (ApplicationCode.FailedException e) {
+            e.log("closing a pinned state failed");
+        }
+    }
+
+    private IOException failed(Throwable thrown) {
+        String text = "the state machine's snapshot code threw " + ApplicationCode.describe(thrown)
+                + ". The log keeps all commands, and grows, until a later snapshot succeeds";
+        warning = text;
+        return new IOException(text, thrown);
+    }
+}
