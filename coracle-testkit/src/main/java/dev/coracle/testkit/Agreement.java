@@ -200,10 +200,17 @@ final class Agreement<C, R extends @Nullable Object> {
         private long count;
         private @Nullable Pin openPin;
 
+        private Runnable beforePin = () -> {};
+
         private Watched(String member, StateMachine<C, R> own, StateMachine<C, R> machine) {
             this.own = own;
             this.source = new Source(member, -1);
             this.machine = machine;
+        }
+
+        /** Sets code that runs, and may throw or hang, when the member pins a state. */
+        void setBeforePin(Runnable code) {
+            beforePin = code;
         }
 
         /** The application's own. */
@@ -251,6 +258,7 @@ final class Agreement<C, R extends @Nullable Object> {
 
         @Override
         public PinnedState snapshot() {
+            beforePin.run();
             if (openPin != null) {
                 fail(Invariant.SNAPSHOTS_ALIKE, source.member + " pinned a state before it closed the previous one");
             }

@@ -48,6 +48,8 @@ final class Application<C, R extends @Nullable Object, S extends StateMachine<C,
 
     private final Map<Integer, Function<? super S, ? extends R>> queries = new HashMap<>();
 
+    private final Map<Integer, Consumer<Host>> emptyQueries = new HashMap<>();
+
     /** The requests whose results no member can encode. */
     private final BitSet unencodable = new BitSet();
     /** The requests for which {@code apply} throws. */
@@ -102,6 +104,12 @@ final class Application<C, R extends @Nullable Object, S extends StateMachine<C,
     /** A command that goes through the log and leaves the workload's state as it is. */
     Numbered<C> emptyWrite() {
         releases.assign(++requests, false);
+        return new Numbered<>(requests, null);
+    }
+
+    /** A query that does not look at the workload's state, and runs some code on the host that answers it. */
+    Numbered<C> emptyQuery(Consumer<Host> code) {
+        emptyQueries.put(++requests, code);
         return new Numbered<>(requests, null);
     }
 
@@ -235,6 +243,11 @@ final class Application<C, R extends @Nullable Object, S extends StateMachine<C,
         public Numbered<R> query(Numbered<C> request) {
             atQuery.accept(host);
             maybeThrow(host);
+            Consumer<Host> code = emptyQueries.get(request.number());
+            if (code != null) {
+                code.accept(host);
+                return new Numbered<>(request.number(), null);
+            }
             return new Numbered<>(
                     request.number(),
                     Objects.requireNonNull(queries.get(request.number())).apply(state));

@@ -104,11 +104,11 @@ public enum Fault {
     SNAPSHOT,
     /** A host joins while a member writes a snapshot, slowly. */
     JOIN_AMID_SNAPSHOT,
-    /** Queries, checks, codecs and listeners of one member throw exceptions and errors, for a while. */
+    /** Queries, checks, codecs, snapshots and listeners of one member throw exceptions and errors, for a while. */
     APPLICATION_THROWS,
     /** The state machine of one member does not return, for a while. */
     HANGING_MACHINE,
-    /** A member moves, and another cluster of the same name takes its address. */
+    /** A member moves, and another cluster of the same name, and perhaps of another kind, takes its address. */
     SECOND_CLUSTER,
     /** The first member loses its disk, and a supervisor starts it as a founder again and again. */
     EMPTY_FOUNDER,

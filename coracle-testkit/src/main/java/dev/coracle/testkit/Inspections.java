@@ -135,7 +135,9 @@ final class Inspections<C, R extends @Nullable Object> {
                     Invariant.EQUAL_STATES_VERIFY,
                     result.differing().isEmpty()
                             && result.problems().stream()
-                                    .noneMatch(text -> text.contains("not pinned") || text.contains("threw"))
+                                    .noneMatch(text -> text.contains("not pinned")
+                                            || (text.contains("threw")
+                                                    && !text.contains(Application.BugError.class.getName())))
                             && (result.digests().isEmpty()
                                     ? !result.problems().isEmpty()
                                     : result.index() > acknowledged),

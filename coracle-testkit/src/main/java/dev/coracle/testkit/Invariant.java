@@ -79,5 +79,7 @@ public enum Invariant {
     /** When all faults have ended, a member keeps one checkpoint and nothing of others. */
     ONE_CHECKPOINT_KEPT,
     /** When all faults have ended, room for two copies of the state is enough to receive a checkpoint. */
-    ROOM_SUFFICES
+    ROOM_SUFFICES,
+    /** A request whose code hangs wherever it runs costs one member, and one whose code throws costs none. */
+    HARM_STAYS_LOCAL
 }

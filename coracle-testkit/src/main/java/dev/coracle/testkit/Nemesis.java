@@ -518,7 +518,11 @@ final class Nemesis {
     private void giveAddressAway(int host, long founder) {
         String address = cluster.address(host);
         move(host);
-        otherClusters.start(founder, address);
+        if (founder == OtherClusters.STRANGER && chance.nextBoolean()) {
+            otherClusters.startOtherKind(address);
+        } else {
+            otherClusters.start(founder, address);
+        }
     }
 
     /** Keeps hosts from storing entries, and asks for a change of members meanwhile. */

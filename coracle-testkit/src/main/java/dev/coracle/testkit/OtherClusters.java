@@ -1,15 +1,20 @@
 package dev.coracle.testkit;
 
+import dev.coracle.ClusterKind;
 import dev.coracle.Codec;
 import dev.coracle.Member;
 import dev.coracle.QueryableStateMachine;
 import dev.coracle.Raft;
+import dev.coracle.RaftBuilder;
+import dev.coracle.RaftClient;
+import dev.coracle.RaftException;
 import dev.coracle.StartException;
 import dev.coracle.World;
 import dev.coracle.node.StorageException;
 import java.io.InputStream;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletionException;
 import java.util.stream.IntStream;
 
 /** Runs clusters of one member at addresses that the simulated cluster has used, and checks {@link Invariant#CLUSTERS_APART}. */
@@ -23,11 +28,16 @@ final class OtherClusters {
     private static final int LOOKS = 8;
 
     private final SimulatedCluster<?, ?> cluster;
+    private final ClusterKind kind;
     private final Runnable beforeReuse;
 
-    /** @param beforeReuse runs before another cluster takes an address */
-    OtherClusters(SimulatedCluster<?, ?> cluster, Runnable beforeReuse) {
+    /**
+     * @param kind what the simulated cluster runs
+     * @param beforeReuse runs before another cluster takes an address
+     */
+    OtherClusters(SimulatedCluster<?, ?> cluster, ClusterKind kind, Runnable beforeReuse) {
         this.cluster = cluster;
+        this.kind = kind;
         this.beforeReuse = beforeReuse;
     }
 
@@ -42,18 +52,66 @@ final class OtherClusters {
         Host host = cluster.addOutsider(address);
         // A founder tells its first cluster from a later one by the calendar, which must not have gone back.
         host.jumpClock(Duration.ofDays(1).toNanos());
-        new Founder(id, host).supervise(LOOKS);
+        new Founder(id, host, kind).supervise(LOOKS);
+    }
+
+    /** Starts a founder of the other kind. It first tries to join the simulated cluster, and clients mix the two up. */
+    void startOtherKind(String address) {
+        beforeReuse.run();
+        ClusterKind other = kind.equals(ClusterKind.STORE) ? ClusterKind.APPLICATION : ClusterKind.STORE;
+        new Founder(STRANGER, cluster.addOutsider(address), other).supervise(LOOKS);
+        SimProcess visitor = cluster.bootClient();
+        List<String> members = cluster.addresses();
+        visitor.start(() -> {
+            openSession(visitor, kind, List.of(address));
+            openSession(visitor, other, members);
+            try {
+                builder(visitor.host(), other)
+                        .join(members.toArray(String[]::new))
+                        .start(visitor.world());
+                cluster.violated(Invariant.CLUSTERS_APART, "a member of the kind " + other + " has joined");
+            } catch (StartException | StorageException e) {
+                cluster.note("a member of another kind does not start: " + e.getMessage());
+            }
+        });
+    }
+
+    private void openSession(SimProcess process, ClusterKind expected, List<String> addresses) {
+        try (var client = RaftClient.builder(Codec.bytes(), Codec.bytes())
+                .kind(expected)
+                .addresses(addresses)
+                .requestTimeout(LOOK)
+                .open(process.world())) {
+            client.openSession().join();
+            cluster.violated(
+                    Invariant.CLUSTERS_APART, "a client of the kind " + expected + " was served at " + addresses);
+        } catch (CompletionException e) {
+            cluster.note("a client of another kind is not served: "
+                    + RaftException.of(e).getMessage());
+        }
+    }
+
+    private RaftBuilder<?, ?, ?> builder(Host host, ClusterKind runs) {
+        return Raft.builder(new Untouched(host.address()), Codec.bytes(), Codec.bytes())
+                .kind(runs)
+                .raftAddress(host.address())
+                .dataDirectory(SimulatedCluster.DIRECTORY)
+                .segmentBytes(8_192)
+                .tickInterval(SimulatedCluster.TICK)
+                .requestTimeout(LOOK);
     }
 
     private final class Founder {
         private final long id;
         private final Host host;
+        private final ClusterKind runs;
         private boolean serves;
         private boolean called;
 
-        Founder(long id, Host host) {
+        Founder(long id, Host host, ClusterKind runs) {
             this.id = id;
             this.host = host;
+            this.runs = runs;
         }
 
         private void supervise(int looks) {
@@ -79,11 +137,7 @@ final class OtherClusters {
 
         private void run(World world) {
             try {
-                Raft<?, ?, ?> raft = Raft.builder(new Untouched(host.address()), Codec.bytes(), Codec.bytes())
-                        .raftAddress(host.address())
-                        .dataDirectory(SimulatedCluster.DIRECTORY)
-                        .segmentBytes(8_192)
-                        .tickInterval(SimulatedCluster.TICK)
+                Raft<?, ?, ?> raft = builder(host, runs)
                         .members(List.of(Member.voter(id, host.address())))
                         .start(world);
                 serves = true;

@@ -11,6 +11,7 @@ import io.grpc.ChannelCredentials;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -58,6 +59,12 @@ final class SimProcess {
     private long deafUntilNanos;
     private boolean applying;
 
+    /** Runs when the member pins its state. While it is set, the applier has a thread on which it can {@link #hang}. */
+    private @Nullable Runnable pinCode;
+
+    /** The applier's thread while it hangs. */
+    private @Nullable Coroutine hanging;
+
     SimProcess(
             Host host,
             Events events,
@@ -79,7 +86,12 @@ final class SimProcess {
 
                     @Override
                     public Caller caller(@Nullable ChannelCredentials credentials) {
-                        return network.caller(SimProcess.this);
+                        return caller(credentials, "");
+                    }
+
+                    @Override
+                    public Caller caller(@Nullable ChannelCredentials credentials, String clusterKind) {
+                        return network.caller(SimProcess.this, clusterKind);
                     }
                 });
     }
@@ -107,6 +119,38 @@ final class SimProcess {
         return applying;
     }
 
+    /** Lets the state machine run harmful code from now on, among it {@code atPin} whenever its state is pinned. */
+    void allowHarm(Runnable atPin) {
+        pinCode = atPin;
+    }
+
+    /** Called by the state machine at the beginning of a snapshot, a checkpoint or a digest. */
+    void beforePin() {
+        if (pinCode != null) {
+            pinCode.run();
+        } else if (host.applicationThrows() && random.nextInt(3) == 0) {
+            throw new Application.BugError();
+        }
+    }
+
+    /** Blocks the state machine's call until {@link #endHarm}. Only after {@link #allowHarm}. */
+    void hang() {
+        hanging = Objects.requireNonNull(Coroutine.current());
+        applying = false;
+        hanging.pause();
+        applying = true;
+    }
+
+    /** Lets a call that hangs return. */
+    void endHarm() {
+        pinCode = null;
+        Coroutine applier = hanging;
+        hanging = null;
+        if (applier != null) {
+            applier.resume();
+        }
+    }
+
     /** Runs something that may wait. */
     void start(Runnable code) {
         after(0, () -> coroutines.add(new Coroutine(code, wake -> after(0, wake))));
@@ -122,6 +166,7 @@ final class SimProcess {
 
     /** Ends everything at once, as a signal or a power cut does. */
     void end() {
+        endHarm();
         ended = true;
         agents.clear();
         List.copyOf(coroutines).forEach(Coroutine::kill);
@@ -260,8 +305,17 @@ final class SimProcess {
                 plan(SimulatedCluster.TICK.toNanos());
                 return;
             }
+            boolean isApplier = agent.name().equals("apply");
+            if (!isApplier || pinCode == null) {
+                work(isApplier);
+            } else if (hanging == null) {
+                var unused = new Coroutine(() -> work(true), wake -> {});
+            }
+        }
+
+        private void work(boolean isApplier) {
             int done;
-            applying = agent.name().equals("apply");
+            applying = isApplier;
             try {
                 done = agent.doWork(clock.nanoTime());
             } catch (RuntimeException | Error e) {
@@ -287,6 +341,7 @@ final class SimProcess {
                 agents.add(new AgentTurns(agent, clock, keepsTime ? rest : rest * IDLE_FACTOR, onError));
             }
             return () -> {
+                endHarm();
                 running.close();
                 agents.forEach(turns -> turns.stopped = true);
                 for (int i = 0; i < 2; i++) {

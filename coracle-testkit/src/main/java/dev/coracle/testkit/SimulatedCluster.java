@@ -315,6 +315,7 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
         SimProcess process = seat.host.boot(network, turned -> afterTurn(number, seat, turned), this::awaitAnswer);
         StateMachine<C, R> own = machines.apply(seat.host);
         Agreement<C, R>.Watched machine = agreement.watch("member " + number, own, adapt(seat.host, own));
+        machine.setBeforePin(process::beforePin);
         StateMachine<C, R> observer = diskMachines == null ? machine : diskMachines.observe(process, machine);
         seat.machine = machine;
         seat.raft = null;

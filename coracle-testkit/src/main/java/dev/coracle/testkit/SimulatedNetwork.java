@@ -285,7 +285,7 @@ final class SimulatedNetwork {
         return endpoint;
     }
 
-    Caller caller(SimProcess process) {
+    Caller caller(SimProcess process, String clusterKind) {
         return new Caller() {
             @Override
             public CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout) {
@@ -295,7 +295,7 @@ final class SimulatedNetwork {
             @Override
             public CompletableFuture<byte[]> call(
                     long clusterId, String address, int kind, byte[] request, Duration timeout) {
-                return SimulatedNetwork.this.call(process, clusterId, 0, address, kind, request, timeout);
+                return SimulatedNetwork.this.call(process, clusterId, clusterKind, 0, address, kind, request, timeout);
             }
 
             @Override
@@ -332,7 +332,14 @@ final class SimulatedNetwork {
     // ---- requests
 
     private CompletableFuture<byte[]> call(
-            SimProcess caller, long clusterId, long from, String address, int kind, byte[] request, Duration timeout) {
+            SimProcess caller,
+            long clusterId,
+            String clusterKind,
+            long from,
+            String address,
+            int kind,
+            byte[] request,
+            Duration timeout) {
         CompletableFuture<byte[]> answer = new CompletableFuture<>();
         String own = caller.host().address();
         OpenCall open = new OpenCall(caller, address, answer);
@@ -366,6 +373,13 @@ final class SimulatedNetwork {
                 caller.arrives(
                         delay(),
                         () -> answer.completeExceptionally(CallException.otherCluster(address + ": another cluster")));
+                return;
+            }
+            Verdict ofKind = target.binding.admission().admitKind(clusterKind);
+            if (!ofKind.isAccepted()) {
+                caller.arrives(
+                        delay(),
+                        () -> answer.completeExceptionally(CallException.otherCluster(address + ": " + ofKind.text())));
                 return;
             }
             note(kind);
@@ -488,7 +502,14 @@ final class SimulatedNetwork {
         @Override
         public CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout) {
             return SimulatedNetwork.this.call(
-                    process, binding.clusterId(), binding.id(), address, kind, request, timeout);
+                    process,
+                    binding.clusterId(),
+                    binding.admission().clusterKind(),
+                    binding.id(),
+                    address,
+                    kind,
+                    request,
+                    timeout);
         }
 
         @Override
@@ -675,7 +696,8 @@ final class SimulatedNetwork {
                     advertised,
                     // What is still under way from an earlier run is on a stream that was let in then.
                     process.hasEnded() ? List.of() : starts,
-                    binding.admission().clusterName());
+                    binding.admission().clusterName(),
+                    binding.admission().clusterKind());
             Verdict verdict = target.examine(handshake);
             if (verdict.isAccepted()) {
                 verdict = binding.admission().admitReceiver(target.binding.id(), target.binding.incarnation());
@@ -704,6 +726,10 @@ final class SimulatedNetwork {
                     binding.listener().misaddressed(handshake);
                 }
                 return Verdict.refused(RefusalCode.CLUSTER, "another cluster");
+            }
+            Verdict ofKind = binding.admission().admitKind(handshake.clusterKind());
+            if (!ofKind.isAccepted()) {
+                return ofKind;
             }
             if (removed.contains(handshake.node())) {
                 return Verdict.refused(RefusalCode.REMOVED, "it was removed from the cluster");

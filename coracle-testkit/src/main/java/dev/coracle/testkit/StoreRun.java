@@ -1,6 +1,7 @@
 package dev.coracle.testkit;
 
 import dev.coracle.ClusterClient;
+import dev.coracle.ClusterKind;
 import dev.coracle.node.NodeView;
 import dev.coracle.store.internal.member.StoreMachine;
 import dev.coracle.store.internal.model.Request;
@@ -88,7 +89,7 @@ final class StoreRun implements SeedRun {
         faults.addAll(options.faults());
         faults.removeAll(OF_APPLICATIONS);
         RemoteClient<ClusterClient> console = stage.openConsole();
-        OtherClusters others = new OtherClusters(cluster, () -> {
+        OtherClusters others = new OtherClusters(cluster, ClusterKind.STORE, () -> {
             processes.killUnanswered();
             console.discardIfUnanswered();
         });

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
@@ -80,6 +81,7 @@ final class TableMachine<C, R extends @Nullable Object> implements DiskStateMach
     public void checkpoint(Path target) throws IOException {
         Tables open = requireOpen("checkpoint");
         require(!disk.exists(target), "is to create " + target + ", which exists");
+        beforePin();
         boolean fails = host.takeFailedCheckpoint();
         if (fails && random.nextBoolean()) {
             throw new Application.BugException();
@@ -105,6 +107,7 @@ final class TableMachine<C, R extends @Nullable Object> implements DiskStateMach
     @Override
     public Optional<PinnedState> digest() {
         requireOpen("digest");
+        beforePin();
         byte[] state = machine.save();
         return all.hasDigests() ? Optional.of(counted(out -> out.write(state))) : Optional.empty();
     }
@@ -127,6 +130,10 @@ final class TableMachine<C, R extends @Nullable Object> implements DiskStateMach
         requireOpen("close");
         require(pins == 0, "is closed while a state is pinned");
         tables = null;
+    }
+
+    private void beforePin() {
+        Objects.requireNonNull(host.process()).beforePin();
     }
 
     private PinnedState counted(PinnedState pinned) {

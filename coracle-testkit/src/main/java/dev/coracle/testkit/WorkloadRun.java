@@ -1,6 +1,7 @@
 package dev.coracle.testkit;
 
 import dev.coracle.ClusterClient;
+import dev.coracle.ClusterKind;
 import dev.coracle.RaftClient;
 import dev.coracle.StateMachine;
 import dev.coracle.testkit.history.Model;
@@ -33,6 +34,7 @@ final class WorkloadRun<C, R extends @Nullable Object, S extends StateMachine<C,
     private final Workload<C, R, S> workload;
     private final Clients<C, R, S> clients;
     private final Inspections<C, R> inspections;
+    private final @Nullable HarmfulRequest<C, R> harmfulRequest;
     private final Set<String> callsDuringFaults = new TreeSet<>();
 
     /** With {@code onDisk}, the workload's machines run within {@link DiskMachines}, and take snapshots more often. */
@@ -84,7 +86,7 @@ final class WorkloadRun<C, R extends @Nullable Object, S extends StateMachine<C,
         RemoteClient<ClusterClient> console = stage.openConsole();
         clients = new Clients<>(cluster, application, ledger, remote, workload, random.split(), actions, plan, manners);
         inspections = new Inspections<>(cluster, application, ledger, console, random.split());
-        OtherClusters others = new OtherClusters(cluster, () -> {
+        OtherClusters others = new OtherClusters(cluster, ClusterKind.APPLICATION, () -> {
             remote.discardIfUnanswered();
             console.discardIfUnanswered();
         });
@@ -100,6 +102,9 @@ final class WorkloadRun<C, R extends @Nullable Object, S extends StateMachine<C,
                 others,
                 releases,
                 !manners.leases());
+        harmfulRequest = options.faults().contains(Fault.HANGING_MACHINE) && random.nextInt(3) == 0
+                ? new HarmfulRequest<>(cluster, operator, application, inspections::write, random.split())
+                : null;
     }
 
     private RemoteClient<RaftClient<Numbered<C>, Numbered<R>>> remoteClient(
@@ -148,6 +153,12 @@ final class WorkloadRun<C, R extends @Nullable Object, S extends StateMachine<C,
             stage.recover(untilNanos);
         }
         stage.awaitCalls(untilNanos + Simulation.CALM.toNanos());
+        if (harmfulRequest != null) {
+            harmfulRequest.run();
+            untilNanos = cluster.time().plus(Simulation.CALM).toNanos();
+            stage.recover(untilNanos);
+            stage.awaitCalls(untilNanos);
+        }
         cluster.diskMachines().ifPresent(machines -> machines.settle(stage));
         stage.compareStates();
         new Aftermath(cluster, operator, new SplittableRandom(~seed)).run();

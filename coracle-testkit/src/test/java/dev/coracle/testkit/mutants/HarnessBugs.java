@@ -14,6 +14,7 @@ final class HarnessBugs {
     private static final String COME_AND_GO = "members come and go";
     private static final String COPIED = "directories that were copied";
     private static final String SERVES = "a healthy majority serves";
+    private static final String HARM = "harm stays on one member";
     private static final String ENDS = "everything ends";
     private static final String VERSIONS = "mixed versions";
 
@@ -386,6 +387,36 @@ final class HarnessBugs {
                     "node/Loop.java",
                     "fault == null ? commitWatch.fault() : fault",
                     "commitWatch.fault()"),
+            new Mutant(
+                    "a query that hangs is repeated at the next leader",
+                    HARM,
+                    "internal/command/QueryTask.java",
+                    "Failure.Kind.COMMAND_REFUSED,",
+                    "Failure.Kind.NOT_LEADER,"),
+            new Mutant(
+                    "a backup goes on although its first member hangs",
+                    HARM,
+                    "internal/client/OperatorCalls.java",
+                    "asked.add(member);",
+                    ""),
+            new Mutant(
+                    "a verification pins on all members without a trial",
+                    HARM,
+                    "internal/verify/Verifier.java",
+                    "members.size() > 1",
+                    "members.isEmpty()"),
+            new Mutant(
+                    "a snapshot that throws stops the member",
+                    HARM,
+                    "internal/state/Replica.java",
+                    "guard.pin(() -> snapshots.pin(metadata.index(), required()))",
+                    "snapshots.pin(metadata.index(), required())"),
+            new Mutant(
+                    "callers of another kind are admitted",
+                    WHO,
+                    "internal/identity/PeerAdmission.java",
+                    "Kinds.match(settings.kind, clusterKind)",
+                    "Kinds.match(Kinds.NONE, clusterKind)"),
             new Mutant(
                     "an older copy of a directory is let in",
                     COPIED,
