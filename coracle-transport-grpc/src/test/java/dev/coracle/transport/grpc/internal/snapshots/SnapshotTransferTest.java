@@ -38,6 +38,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -338,6 +339,24 @@ class SnapshotTransferTest {
         assertThat(silent.end().getCode()).isEqualTo(Status.Code.DEADLINE_EXCEEDED);
 
         assertHolds(announce(b, 4));
+    }
+
+    @Test
+    void aReceiverDoesNotTimeOutWhileItSyncs() throws Exception {
+        GrpcTransport b = open(config(2, receiving).snapshotStallTimeout(Duration.ofSeconds(1)), receiver);
+        CompletableFuture<Boolean> synced = new CompletableFuture<>();
+        receiving.commitAllowed = synced;
+        RawPeer peer = announce(b, 1).send(chunk(0, (byte) 1)).send(end((byte) 1));
+        assertHolds(peer);
+        try {
+            // These outlast the timeout of the first transfer.
+            assertThat(announce(b, 3, 1003, at(30), 4).end().getCode()).isEqualTo(Status.Code.DEADLINE_EXCEEDED);
+            assertThat(announce(b, 3, 1003, at(31), 4).end().getCode()).isEqualTo(Status.Code.DEADLINE_EXCEEDED);
+        } finally {
+            synced.complete(true);
+        }
+
+        assertHolds(peer, (byte) 1);
     }
 
     @Test

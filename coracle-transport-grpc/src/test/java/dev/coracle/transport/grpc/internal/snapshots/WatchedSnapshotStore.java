@@ -9,6 +9,7 @@ import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -22,6 +23,9 @@ final class WatchedSnapshotStore extends MemorySnapshotStore {
 
     /** What was dropped before it was committed. */
     final BlockingQueue<EntryId> dropped = new LinkedBlockingQueue<>();
+
+    /** Each commit waits for this. */
+    volatile CompletableFuture<Boolean> commitAllowed = CompletableFuture.completedFuture(true);
 
     @Override
     public Source open(long group, EntryId id) throws StorageException {
@@ -50,6 +54,7 @@ final class WatchedSnapshotStore extends MemorySnapshotStore {
 
             @Override
             public void commit() throws StorageException, IOException {
+                commitAllowed.join();
                 sink.commit();
                 committed = true;
             }
