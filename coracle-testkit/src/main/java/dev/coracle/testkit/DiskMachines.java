@@ -163,8 +163,12 @@ final class DiskMachines {
         }
         for (int host = 0; host < cluster.hosts(); host++) {
             while (stage.operator().isMember(host) && list(host, CHECKPOINTS).size() > 1) {
+                boolean secondSnapshot = list(host, SimulatedCluster.SNAPSHOTS).stream()
+                                .filter(DiskMachines::isSnapshot)
+                                .count()
+                        > 1;
                 Stage.require(
-                        Invariant.ONE_CHECKPOINT_KEPT,
+                        secondSnapshot ? Invariant.ROOM_SUFFICES : Invariant.ONE_CHECKPOINT_KEPT,
                         cluster.time().toNanos() < untilNanos,
                         "host " + host + " keeps " + list(host, CHECKPOINTS));
                 cluster.run(Stage.STEP);

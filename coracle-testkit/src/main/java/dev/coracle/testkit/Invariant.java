@@ -78,7 +78,7 @@ public enum Invariant {
     NO_CHECKPOINT_ON_HEAP,
     /** When all faults have ended, a member keeps one checkpoint and nothing of others. */
     ONE_CHECKPOINT_KEPT,
-    /** When all faults have ended, room for two copies of the state is enough to receive a checkpoint. */
+    /** When all faults have ended, no second snapshot stays, and room for two copies of the state is enough to receive one. */
     ROOM_SUFFICES,
     /** A request whose code hangs wherever it runs costs one member, and one whose code throws costs none. */
     HARM_STAYS_LOCAL

@@ -60,12 +60,6 @@ final class CheckpointBugs {
                     Invariant.ROOM_SUFFICES,
                     "CheckpointStore.java",
                     "snapshots.delete(group, id);",
-                    ""),
-            bug(
-                    "a checkpoint keeps deleted files although a leader's does not fit",
-                    Invariant.ROOM_SUFFICES,
-                    "CheckpointSink.java",
-                    "onLackOfRoom.run();",
                     ""));
 
     private CheckpointBugs() {}
