@@ -125,7 +125,7 @@ final class CheckpointFaults {
         return true;
     }
 
-    /** Hands leadership to a third host, or ends the leader's process. Sometimes the receiver's ends soon after. */
+    /** Hands leadership to a third host, or ends the leader's process. The receiver's may end once it has stored a snapshot. */
     private void changeLeader(int receiver, SplittableRandom chance) {
         int leader = cluster.leader();
         int third = chance.nextInt(cluster.hosts());
@@ -141,8 +141,8 @@ final class CheckpointFaults {
         } else {
             cluster.onMember(leader, "Raft.transferLeadership/1", raft -> raft.transferLeadership(successor));
         }
-        if (chance.nextInt(4) == 0) {
-            within(2, chance, () -> cluster.kill(receiver));
+        if (chance.nextBoolean()) {
+            cluster.host(receiver).reception().killAtNextStored(() -> cluster.kill(receiver));
         }
     }
 

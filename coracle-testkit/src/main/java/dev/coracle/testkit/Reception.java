@@ -2,12 +2,17 @@ package dev.coracle.testkit;
 
 import dev.coracle.node.Disk;
 import dev.coracle.node.DiskFile;
+import dev.coracle.node.SnapshotStore;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.EntryId;
 import dev.coracle.sim.SimDisk;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.HashSet;
+import java.util.Locale;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
@@ -36,6 +41,11 @@ final class Reception {
     private @Nullable SplittableRandom slowness;
 
     private Runnable atNextBegin = () -> {};
+    private @Nullable Runnable killAtNextStored;
+
+    /** The file that the last process stored just before it was killed, and so has not recorded. */
+    private @Nullable Path unrecorded;
+
     private long calmSinceNanos = Long.MAX_VALUE;
 
     Reception(Events events) {
@@ -56,9 +66,15 @@ final class Reception {
         atNextBegin = action;
     }
 
+    /** Lets the process end between storing its next snapshot and recording it. The room must be limited. */
+    void killAtNextStored(Runnable kill) {
+        killAtNextStored = kill;
+    }
+
     /** Ends all faults. Limited room is none. */
     void recover() {
         slowness = null;
+        killAtNextStored = null;
         atNextBegin = () -> {};
     }
 
@@ -70,6 +86,37 @@ final class Reception {
     void onBegin() {
         events.after(0, atNextBegin);
         atNextBegin = () -> {};
+    }
+
+    /** Commits a snapshot, and tells whether the process lives to hand it to its node. */
+    boolean commit(SimDisk disk, SnapshotStore.Sink sink, EntryId id) throws IOException, StorageException {
+        String name = String.format(Locale.ROOT, "%016x-%016x.snap", id.term(), id.index());
+        Runnable kill = killAtNextStored;
+        boolean isNewest =
+                disk.durableNames(SimulatedCluster.SNAPSHOTS).stream().allMatch(other -> other.compareTo(name) < 0);
+        sink.commit();
+        if (kill == null || !isNewest) {
+            return true;
+        }
+        killAtNextStored = null;
+        events.after(0, () -> {
+            unrecorded = SimulatedCluster.SNAPSHOTS.resolve(name);
+            kill.run();
+        });
+        return false;
+    }
+
+    /** Checks that a node which has just recovered has freed the room of what it had not recorded. */
+    void onNodeStarted(SimDisk disk) {
+        Path file = unrecorded;
+        unrecorded = null;
+        try {
+            if (file != null && onStuck != null && disk.copy().process().exists(file)) {
+                onStuck.accept("it starts with " + file + ", which its log does not record");
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /** How long the next step takes besides. */

@@ -515,6 +515,9 @@ final class SimulatedNetwork {
         @Override
         public void start(Inbound newInbound) {
             inbound = newInbound;
+            if (process.host().hasPower()) {
+                process.host().reception().onNodeStarted(process.host().disk());
+            }
         }
 
         @Override
@@ -888,8 +891,12 @@ final class SimulatedNetwork {
                 try {
                     byte[] chunk = data.readNBytes(CHUNK_BYTES);
                     if (chunk.length == 0) {
-                        sink.commit();
-                        target.process.after(reception.delayNanos(), () -> target.offer(List.of(install), 0));
+                        if (reception.commit(
+                                target.process.host().disk(),
+                                sink,
+                                source.metadata().id())) {
+                            target.process.after(reception.delayNanos(), () -> target.offer(List.of(install), 0));
+                        }
                         end(false);
                         return;
                     }
