@@ -17,6 +17,7 @@ import org.rocksdb.InfoLogLevel;
 import org.rocksdb.MergeOperator;
 import org.rocksdb.NativeComparatorWrapper;
 import org.rocksdb.Options;
+import org.rocksdb.SkipListMemTableConfig;
 
 /** The options of a state machine's database. They remember the comparator and the merge operator, which have no getters. */
 final class StateOptions extends Options {
@@ -69,6 +70,10 @@ final class StateOptions extends Options {
     void makeSafe() {
         // Updates in place would show through pins and running scans.
         setInplaceUpdateSupport(false);
+        if (!memTableFactoryName().equals("SkipListFactory")) {
+            // Those that hash prefixes miss short keys until they are flushed.
+            setMemTableConfig(new SkipListMemTableConfig());
+        }
         // Otherwise a checkpoint that lacks a file opens, as an older state.
         setBestEffortsRecovery(false).setParanoidChecks(true);
         if (comparator != null && tableFormatConfig() == tables) {
@@ -87,7 +92,8 @@ final class StateOptions extends Options {
             hazards.add("FIFO compaction, which drops rows by the size and the age of a member's files");
         }
         if (!hasBlockBasedTables()) {
-            hazards.add(tableFactoryName() + ", whose files cannot be scanned across prefixes");
+            hazards.add(tableFactoryName()
+                    + ", whose files cannot be scanned across prefixes, and lose keys that lack a configured length");
         }
         return hazards;
     }

@@ -106,6 +106,11 @@ class RandomOperationsTest {
             comparator = caseless(random.nextBoolean());
             model = new TreeMap<>(Comparator.comparing(RandomOperationsTest::folded));
         } else if (maybe("fixed prefix", 2, options -> options.useFixedLengthPrefixExtractor(2))) {
+            maybe(
+                    "hashed memtable",
+                    2,
+                    options -> options.setMemTableConfig(new HashSkipListMemTableConfig().setBucketCount(64))
+                            .setAllowConcurrentMemtableWrite(false));
             maybe("prefix filter", 2, options -> options.setMemtablePrefixBloomSizeRatio(0.01));
         } else if (maybe("capped prefix", 2, options -> options.useCappedPrefixExtractor(2))) {
             maybe(
