@@ -3,6 +3,7 @@ package dev.coracle.contracts;
 import static dev.coracle.contracts.Samples.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.SnapshotStore.Sink;
@@ -140,7 +141,9 @@ public abstract class SnapshotStoreContract {
     }
 
     @Test
-    void aDeletedOneIsGoneButStaysReadable() throws StorageException, IOException {
+    void aDeletedOneIsGoneButStaysReadable() throws StorageException, IOException, NoSuchMethodException {
+        assumeFalse(
+                store.getClass().getMethod("delete", long.class, EntryId.class).isDefault(), "delete is optional");
         Samples.save(store, GROUP, snapshot(5, 2), new byte[] {1});
         Samples.save(store, GROUP, snapshot(9, 2), new byte[] {2});
         EntryId newer = new EntryId(2, 9);
