@@ -197,14 +197,22 @@ class HarmfulRequestsTest {
         }
     }
 
-    @Test
-    void aVerificationHangsOneMemberAtMost() throws Exception {
-        start(3);
-        failingStep = "snapshot";
+    @ParameterizedTest
+    @ValueSource(strings = {"snapshot", "writeTo"})
+    void repeatedCallsOfAnOperatorHangOneMemberAtMost(String step) throws Exception {
+        try (ClusterClient operator = ClusterClient.builder()
+                .addresses(start(3))
+                .requestTimeout(Duration.ofSeconds(4))
+                .open()) {
+            failingStep = step;
 
-        Verification result = members.get(0).verify(Duration.ofSeconds(6)).join();
-
-        assertThat(result.problems()).anyMatch(text -> text.contains("pinning its state has not returned"));
+            assertThat(operator.verify(Duration.ofSeconds(6)).join().problems())
+                    .allMatch(text -> text.contains("has not returned"));
+            assertThat(operator.verify(Duration.ofSeconds(6)).join().problems())
+                    .allMatch(text -> text.contains("hangs while it pins"));
+            assertThatThrownBy(() -> operator.backup(OutputStream.nullOutputStream()))
+                    .hasMessageContaining("hangs while it pins");
+        }
         assertThat(hung).hasValue(1);
     }
 }

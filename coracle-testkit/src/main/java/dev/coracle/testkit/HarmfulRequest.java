@@ -72,6 +72,10 @@ final class HarmfulRequest<C, R extends @Nullable Object> {
                 hang(member);
             }));
             pin();
+            if (random.nextBoolean()) {
+                // An operator tries again.
+                pin();
+            }
         }
         members.forEach(SimProcess::endHarm);
     }

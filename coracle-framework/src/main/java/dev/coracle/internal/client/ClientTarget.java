@@ -161,10 +161,7 @@ final class ClientTarget {
                 Failure failure = Calls.leaderFailure(error, leader);
                 recordFailure(attempt, failure);
                 attempt.failed(
-                        failure.kind() == Failure.Kind.UNKNOWN && isSlowQuery(call)
-                                ? QueryTask.notRepeated(
-                                        "was keeping " + found.address() + " busy when that member failed")
-                                : failure);
+                        failure.kind() == Failure.Kind.UNKNOWN && isSlowQuery(call) ? lostWithMember() : failure);
             }
         });
     }
@@ -269,7 +266,12 @@ final class ClientTarget {
         boolean replaced = route.hasOtherLeaderThan(this);
         for (Call call : oldestFirst()) {
             boolean retryDue = replaced || silentNanos >= call.retryAfterNanos;
-            if (retryDue && call.attempt.task().isIdempotent() && !mayBeHarmful(call)) {
+            boolean mayStillBegin = mayBeginQueries && !silent && call.attempt.task() instanceof QueryTask<?>;
+            if (isSlowQuery(call)) {
+                if (replaced && silent) {
+                    fail(call, lostWithMember());
+                }
+            } else if (retryDue && call.attempt.task().isIdempotent() && !mayStillBegin) {
                 fail(
                         call,
                         new Failure(
@@ -280,8 +282,8 @@ final class ClientTarget {
         }
     }
 
-    private boolean mayBeHarmful(Call call) {
-        return isSlowQuery(call) || (call.attempt.task() instanceof QueryTask<?> && mayBeginQueries && !silent);
+    private Failure lostWithMember() {
+        return QueryTask.notRepeated("was keeping " + found.address() + " busy when that member failed");
     }
 
     private boolean isSlowQuery(Call call) {

@@ -42,7 +42,7 @@ public final class ClusterBinding {
 
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(3);
     private static final MemberList NO_MEMBERS =
-            new MemberList(RawNode.NONE, List.of(), ClusterIdentity.UNKNOWN, false, Kinds.NONE, 0, 0);
+            new MemberList(RawNode.NONE, List.of(), ClusterIdentity.UNKNOWN, false, Kinds.NONE, 0, 0, false);
 
     /** The member list that an address returned, and the id of the cluster that was called. */
     record MembersReply(long clusterId, String address, MemberList list) {

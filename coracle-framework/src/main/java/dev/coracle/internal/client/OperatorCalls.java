@@ -18,6 +18,7 @@ import dev.coracle.internal.request.PendingRequests;
 import dev.coracle.internal.request.RequestOrigin;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.Calls;
+import dev.coracle.internal.rpc.HangingPins;
 import dev.coracle.internal.rpc.StaggeredCalls;
 import dev.coracle.internal.status.StatusCall;
 import dev.coracle.internal.verify.Verifier;
@@ -165,26 +166,38 @@ public final class OperatorCalls {
     <T> CompletableFuture<T> atAnyMember(Function<MembersReply, CompletableFuture<T>> work) {
         return run(
                 SNAPSHOT_TIMEOUT,
-                () -> find().thenCompose(this::preferFirstAddress).thenCompose(found -> {
-                    List<String> order = cluster.addresses();
-                    order.sort(Comparator.comparing(cluster::hasPendingCall));
-                    order.remove(found.address());
-                    order.add(0, found.address());
-                    List<MembersReply> asked = new CopyOnWriteArrayList<>();
-                    return StaggeredCalls.first(
-                            worker,
-                            order,
-                            timeout.toNanos(),
-                            address -> cluster.ask(address)
-                                    // A member that is stuck already must not be mistaken for a victim of this
-                                    // operation.
-                                    .thenCompose(member -> probeStateMachine(member)
-                                            .thenCompose(responds -> requireUnharmed(asked))
-                                            .thenCompose(unharmed -> {
-                                                asked.add(member);
-                                                return work.apply(member);
-                                            })));
-                }));
+                () -> find().thenCompose(this::requireNoHangingPin)
+                        .thenCompose(this::preferFirstAddress)
+                        .thenCompose(found -> {
+                            List<String> order = cluster.addresses();
+                            order.sort(Comparator.comparing(cluster::hasPendingCall));
+                            order.remove(found.address());
+                            order.add(0, found.address());
+                            List<MembersReply> asked = new CopyOnWriteArrayList<>();
+                            return StaggeredCalls.first(
+                                    worker,
+                                    order,
+                                    timeout.toNanos(),
+                                    address -> cluster.ask(address)
+                                            // A member that is stuck already must not be mistaken for a victim of this
+                                            // operation.
+                                            .thenCompose(member -> probeStateMachine(member)
+                                                    .thenCompose(responds -> requireUnharmed(asked))
+                                                    .thenCompose(unharmed -> {
+                                                        asked.add(member);
+                                                        return work.apply(member);
+                                                    })));
+                        }));
+    }
+
+    private CompletableFuture<MembersReply> requireNoHangingPin(MembersReply found) {
+        return new HangingPins(caller, found.clusterId(), worker::schedule, timeout.toNanos() / 2)
+                .find(found.list().members())
+                .thenComposeAsync(
+                        hanging -> hanging.isPresent()
+                                ? CompletableFuture.failedFuture(new IOException(HangingPins.describe(hanging.get())))
+                                : CompletableFuture.completedFuture(found),
+                        worker::execute);
     }
 
     private CompletableFuture<Void> requireUnharmed(List<MembersReply> asked) {

@@ -103,24 +103,20 @@ public final class QueryRunner<C, R extends @Nullable Object> {
                 : MemberList.fingerprint(query.query);
     }
 
-    /** Called when the member has stopped leading. Refuses the running query as soon as it counts as hanging. */
+    /** Called when the member has stopped leading, or stops. Refuses the running query as soon as it counts as hanging. */
     public void onLeadershipLost() {
         Running query = running;
-        if (query == null || route.hasStopped()) {
+        if (query == null) {
             return;
         }
-        long leftNanos = query.sinceNanos + hangNanos - route.nanoTime();
-        if (leftNanos <= 0) {
-            query.reply.failed(QueryTask.notRepeated("has hung the state machine of " + Ids.nameOf(node.id())));
-        } else {
-            route.schedule(
-                    () -> {
-                        if (!leads()) {
-                            onLeadershipLost();
-                        }
-                    },
-                    leftNanos);
-        }
+        route.schedule(
+                () -> {
+                    if (query.equals(running) && !leads()) {
+                        query.reply.failed(
+                                QueryTask.notRepeated("has hung the state machine of " + Ids.nameOf(node.id())));
+                    }
+                },
+                Math.max(0, query.sinceNanos + hangNanos - route.nanoTime()));
     }
 
     private void answer(byte[] query, long leftNanos, long deadlineNanos, Reply<R> reply) {

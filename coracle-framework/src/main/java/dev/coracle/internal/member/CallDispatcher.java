@@ -128,7 +128,8 @@ final class CallDispatcher implements CallHandler {
                                         tasks.wrapsResults(),
                                         settings.kind,
                                         node.term(),
-                                        tasks.slowQuery())
+                                        tasks.slowQuery(),
+                                        digest.isPinning())
                                 .encode());
                     } else {
                         responder.refuse("a cluster of raft-rs's dialect does not support this kind of client");
@@ -145,8 +146,9 @@ final class CallDispatcher implements CallHandler {
                 case CallKind.DIGEST -> responder.answer(digest.handle(request));
                 case CallKind.TRY_PIN ->
                     node.readAt(0, readDeadline(in), orRefusal(responder, applied -> {
-                        digest.tryPin();
-                        responder.answer(new byte[0]);
+                        if (!digest.tryPin(() -> responder.answer(new byte[0]))) {
+                            responder.refuse(Ids.nameOf(node.id()) + " is writing a snapshot");
+                        }
                     }));
                 case CallKind.BACKUP -> backups.handle(in, responder);
                 default -> tasks.handle(from, kind, in, responder);

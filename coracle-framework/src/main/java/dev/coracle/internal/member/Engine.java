@@ -368,6 +368,7 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
         resources.closeAtStop(
                 node.id(),
                 List.of(
+                        queries::onLeadershipLost,
                         stores.ending(),
                         runner::closeAgents,
                         network,

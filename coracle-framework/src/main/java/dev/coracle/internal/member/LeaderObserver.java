@@ -58,7 +58,7 @@ final class LeaderObserver implements RaftObserver {
         if (leader != node.id()) {
             // Not on the worker, which may wait for the disk: the refusal must reach the client before it finds the new
             // leader.
-            route.schedule(queries::onLeadershipLost, 0);
+            queries.onLeadershipLost();
         }
         worker.execute(() -> {
             long id = node.id();

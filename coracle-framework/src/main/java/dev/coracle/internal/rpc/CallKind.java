@@ -83,7 +83,7 @@ public final class CallKind {
     /** Prepares the receiver for a verification, or returns its progress and its state's digest. */
     public static final int DIGEST = 40;
 
-    /** Pins what a verification compares, and releases it. Refused only if the application's code has not begun. */
+    /** Pins what a verification compares, and writes its beginning. Refused only if the application's code has not begun. */
     public static final int TRY_PIN = 41;
 
     private CallKind() {}

@@ -19,6 +19,7 @@ import java.util.zip.CRC32C;
  * @param kind what the member runs; empty from older members, which send none of the following either
  * @param term the member's term, or 0
  * @param slowQuery the {@link #fingerprint} of a query that keeps the member's state machine busy, or 0
+ * @param pinning whether the member waits for the application to pin a state
  */
 public record MemberList(
         long leader,
@@ -27,7 +28,8 @@ public record MemberList(
         boolean wrapsResults,
         String kind,
         long term,
-        long slowQuery) {
+        long slowQuery,
+        boolean pinning) {
     private static final Member.Role[] ROLES = {Member.Role.LEADER, Member.Role.VOTER, Member.Role.LEARNER};
 
     /** The minimum size of an encoded member: id, role and address length. */
@@ -69,6 +71,7 @@ public record MemberList(
                 .text(kind)
                 .int64(term)
                 .int64(slowQuery)
+                .bool(pinning)
                 .toByteArray();
     }
 
@@ -99,6 +102,7 @@ public record MemberList(
                 wrapsResults,
                 more ? in.text("kind") : Kinds.NONE,
                 more ? in.int64("term") : 0,
-                more ? in.int64("slowQuery") : 0);
+                more ? in.int64("slowQuery") : 0,
+                more && in.bool("pinning"));
     }
 }

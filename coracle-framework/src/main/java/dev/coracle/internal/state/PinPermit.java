@@ -11,6 +11,9 @@ public final class PinPermit {
     /** Invariant: set from before a state is pinned until after it is closed. */
     private final AtomicBoolean held = new AtomicBoolean();
 
+    /** Whether the holder waits for application code that would hang other members too, if it hangs here. */
+    private volatile boolean pinning;
+
     private volatile BooleanSupplier snapshotsDeferred = () -> false;
     private volatile boolean snapshotWaits;
 
@@ -35,7 +38,17 @@ public final class PinPermit {
         return held.get();
     }
 
+    /** Called by the holder before and after it pins a state. */
+    public void setPinning(boolean value) {
+        pinning = value;
+    }
+
+    public boolean isPinning() {
+        return pinning;
+    }
+
     public void release() {
+        pinning = false;
         held.set(false);
     }
 }

@@ -347,7 +347,9 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
 
     @Override
     public PinnedSnapshot snapshot(SnapshotMetadata metadata) {
+        pinPermit.setPinning(true);
         StateMachine.PinnedState state = guard.pin(() -> snapshots.pin(metadata.index(), required()));
+        pinPermit.setPinning(false);
         SnapshotHead head = new SnapshotHead(
                 membership.table(),
                 sessions.pin(),

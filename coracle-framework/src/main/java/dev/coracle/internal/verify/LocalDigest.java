@@ -97,24 +97,37 @@ public final class LocalDigest {
             return;
         }
         if (permit.tryAcquire()) {
-            job.pin(index);
+            job.pinAndWrite(index);
         } else {
             job.progress = DigestReply.failed("it is still writing an earlier snapshot; try again");
         }
     }
 
-    /** Pins the state and releases it, to show that this returns. Called on the applier thread. */
-    public void tryPin() {
-        // A state that is pinned already shows the same.
-        if (permit.tryAcquire()) {
-            try {
-                ApplicationCode.run(code -> code.get().ifPresent(StateMachine.PinnedState::close), pins);
-            } catch (ApplicationCode.FailedException e) {
-                e.log("pinning a snapshot for a verification failed");
-            } finally {
-                permit.release();
-            }
+    /**
+     * Pins the state and writes its beginning, to show that this code returns. Called on the applier thread.
+     *
+     * @return false if another state is pinned, and nothing was tried
+     */
+    public boolean tryPin(Runnable onReturned) {
+        if (!permit.tryAcquire()) {
+            return false;
         }
+        Job trial = new Job(0, timing.nanoTime() + timing.electionNanos() / 4);
+        current = trial;
+        if (trial.pin()) {
+            worker.execute(() -> {
+                trial.write(0, List.of());
+                onReturned.run();
+            });
+        } else {
+            onReturned.run();
+        }
+        return true;
+    }
+
+    /** The value of {@code MemberList.pinning}. */
+    public boolean isPinning() {
+        return permit.isPinning();
     }
 
     private void unpin() {
@@ -166,13 +179,23 @@ public final class LocalDigest {
             return permit.isHeld() ? DigestReply.WRITING : progress;
         }
 
-        void pin(long index) {
+        /** Pins the state, or releases the permit and returns false. */
+        boolean pin() {
             progress = DigestReply.WRITING;
+            permit.setPinning(true);
             if (!guarded("pinning", () -> pins.get().ifPresentOrElse(pinned::set, this::reportNoDigest))
                     || progress.stage() == DigestReply.Stage.FAILED) {
                 permit.release();
+                return false;
+            }
+            return true;
+        }
+
+        void pinAndWrite(long index) {
+            if (!pin()) {
                 return;
             }
+            permit.setPinning(false);
             List<Long> members = List.copyOf(membership.get().table().members().keySet());
             int rank = members.indexOf(id);
             worker.schedule(

@@ -14,6 +14,7 @@ import dev.coracle.internal.request.PendingRequests;
 import dev.coracle.internal.request.Route;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.Calls;
+import dev.coracle.internal.rpc.HangingPins;
 import dev.coracle.internal.state.Replica;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -26,7 +27,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -79,17 +79,20 @@ public final class Verifier {
                 .filter(member -> members.size() > 1)
                 .sorted(Comparator.comparing(member -> member.role() == Member.Role.LEADER))
                 .toList();
-        tryPin(candidates, () -> compare(members, report, reply), (suspect, error) -> {
+        Consumer<String> refuse = reason -> {
             Map<Long, DigestReply> replies = Ids.byId();
-            String spared = "it was not asked, since it might hang like " + Ids.nameOf(suspect.id());
-            members.forEach(member -> replies.put(member.id(), DigestReply.failed(spared)));
-            replies.put(suspect.id(), DigestReply.failed("pinning its state has not returned: " + Calls.text(error)));
+            members.forEach(member -> replies.put(member.id(), DigestReply.failed(reason)));
             report.accept(replies);
-        });
+        };
+        var unused = new HangingPins(caller, clusterId, route::schedule, patienceNanos / 2)
+                .find(candidates)
+                .thenAccept(hanging -> hanging.map(HangingPins::describe)
+                        .ifPresentOrElse(
+                                refuse, () -> tryPin(candidates, () -> compare(members, report, reply), refuse)));
     }
 
-    /** Lets one candidate pin its state. Passes over those that are down, stuck already, or of an older version. */
-    private void tryPin(List<Member> candidates, Runnable next, BiConsumer<Member, Throwable> onSilence) {
+    /** Lets one candidate pin its state. Passes over those that are down, stuck in other code, or of an older version. */
+    private void tryPin(List<Member> candidates, Runnable next, Consumer<String> onSilence) {
         if (candidates.isEmpty()) {
             next.run();
             return;
@@ -111,7 +114,9 @@ public final class Verifier {
                                 if (error == null) {
                                     next.run();
                                 } else if (Calls.failure(error, member.id()).certainty() == Failure.Certainty.UNKNOWN) {
-                                    onSilence.accept(member, error);
+                                    onSilence.accept(Ids.nameOf(member.id())
+                                            + " was the first to pin its state, and has not returned; other members might hang too: "
+                                            + Calls.text(error));
                                 } else {
                                     tryOthers.run();
                                 }

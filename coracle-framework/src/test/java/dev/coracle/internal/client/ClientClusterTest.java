@@ -111,6 +111,7 @@ class ClientClusterTest {
                 .text("application")
                 .int64(0)
                 .int64(0)
+                .bool(false)
                 .toByteArray()
                 .length;
         return kind == CallKind.MEMBERS ? Arrays.copyOf(answer, answer.length - tail) : answer;

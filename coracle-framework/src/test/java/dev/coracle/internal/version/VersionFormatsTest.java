@@ -78,10 +78,11 @@ class VersionFormatsTest {
                 true,
                 "store",
                 5,
-                MemberList.fingerprint(new byte[] {'a'}));
+                MemberList.fingerprint(new byte[] {'a'}),
+                true);
         assertThat(HEX.formatHex(list.encode()))
                 .isEqualTo("0000000000000000" + "00000000" + "0000000000000077" + "0000000178" + "01"
-                        + "0000000573746f7265" + "0000000000000005" + "00000002c1d04330");
+                        + "0000000573746f7265" + "0000000000000005" + "00000002c1d04330" + "01");
     }
 
     @Test

@@ -406,6 +406,12 @@ final class HarnessBugs {
                     "members.size() > 1",
                     "members.isEmpty()"),
             new Mutant(
+                    "a member does not tell that it hangs while it pins its state",
+                    HARM,
+                    "internal/state/PinPermit.java",
+                    "return pinning;",
+                    "return false;"),
+            new Mutant(
                     "a snapshot that throws stops the member",
                     HARM,
                     "internal/state/Replica.java",
