@@ -4,9 +4,13 @@ import dev.coracle.raft.Check;
 import dev.coracle.raft.Entry;
 import java.util.List;
 import org.jctools.queues.atomic.SpscAtomicArrayQueue;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Reads entries from the disk that are not in memory any more, so that the loop does not wait for them. */
 final class EntryReader extends NodeAgent {
+    private static final Logger LOG = LoggerFactory.getLogger(RaftNode.class);
+
     private final NodeConfig config;
     private final LogStore log;
     private final SpscAtomicArrayQueue<FetchWork> work;
@@ -34,7 +38,14 @@ final class EntryReader extends NodeAgent {
         if (next == null) {
             return 0;
         }
-        next.entries = read(config, log, next.low, next.high, next.maxSize);
+        try {
+            next.entries = read(config, log, next.low, next.high, next.maxSize);
+        } catch (StorageException e) {
+            if (!next.optional) {
+                throw e;
+            }
+            LOG.warn("the entries from {} on cannot be read, so the snapshot is sent: {}", next.low, e.getMessage());
+        }
         Check.that(finished.offer(next), "more reads came back than were handed out");
         wakeLoop.run();
         return 1;

@@ -11,10 +11,14 @@ final class FetchWork {
     final long high;
     final long maxSize;
 
+    /** Whether a snapshot can replace the entries, so that the node goes on if they cannot be read. */
+    final boolean optional;
+
     /** Set by the reader before it hands the work back. */
     List<Entry> entries = List.of();
 
-    FetchWork(EntryFetch fetch, long low, long high, long maxSize) {
+    FetchWork(EntryFetch fetch, long low, long high, long maxSize, boolean optional) {
+        this.optional = optional;
         this.fetch = fetch;
         this.low = low;
         this.high = high;

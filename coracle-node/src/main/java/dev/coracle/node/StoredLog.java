@@ -48,6 +48,10 @@ final class StoredLog implements Storage {
 
     private final HardState recoveredState;
     private final long storedCommit;
+
+    /** The index of the snapshot at the start. A store need not have verified the entries up to it. */
+    private final long recoveredIndex;
+
     private SnapshotMetadata snapshot;
     private TermIndex terms;
 
@@ -79,6 +83,7 @@ final class StoredLog implements Storage {
         this.recoveredState = hardState;
         this.storedCommit = recovered.hardState().commit();
         this.snapshot = recovered.snapshot();
+        this.recoveredIndex = snapshot.index();
         this.terms = TermIndex.of(recovered.terms(), recovered.lastIndex());
         this.tail = behind(terms.lastIndex());
     }
@@ -231,6 +236,8 @@ final class StoredLog implements Storage {
         fetching.remove(work.fetch.to());
         if (!work.entries.isEmpty()) {
             fetched.put(work.fetch.to(), work);
+        } else if (work.optional) {
+            terms.compact(recoveredIndex);
         }
         while (!waiting.isEmpty() && fetches.offer(waiting.peekFirst())) {
             waiting.removeFirst();
@@ -266,7 +273,8 @@ final class StoredLog implements Storage {
             fetched.remove(fetch.to());
         }
         if (!fetching.containsKey(fetch.to())) {
-            FetchWork work = new FetchWork(fetch, low, Math.min(high, tail.firstIndex()), maxSize);
+            FetchWork work =
+                    new FetchWork(fetch, low, Math.min(high, tail.firstIndex()), maxSize, low <= recoveredIndex);
             fetching.put(fetch.to(), work);
             config.storageObserver.onCacheMiss();
             if (fetches.offer(work)) {

@@ -8,9 +8,11 @@ import dev.coracle.node.MemorySnapshotStore;
 import dev.coracle.node.NodeConfig;
 import dev.coracle.node.NodeStatus;
 import dev.coracle.node.StateMachine;
+import dev.coracle.node.StorageException;
 import dev.coracle.raft.SnapshotMetadata;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -174,6 +176,30 @@ class RetentionTest {
             run.write(2);
             assertThat(run.restoresUntilCaughtUp()).isZero();
         }
+    }
+
+    @Test
+    void oldEntriesThatCannotBeReadAfterARestartCostOnlyATransfer() {
+        Run run = new Run(id -> withUnreadableStart(Memory.forEntries(1_000)), UnaryOperator.identity(), false);
+        run.write(SNAPSHOT_ENTRIES / 2);
+        run.restartAfterSnapshots();
+        run.cluster.restart(run.away);
+        run.write(2);
+        assertThat(run.restoresUntilCaughtUp()).isEqualTo(1);
+        assertThat(run.cluster.ids()).allMatch(run.cluster::isRunning);
+    }
+
+    /** Fails the reads of entries that a snapshot covers. */
+    private static Memory withUnreadableStart(Memory sound) {
+        LogStore log = (LogStore) Proxy.newProxyInstance(
+                LogStore.class.getClassLoader(), new Class<?>[] {LogStore.class}, (proxy, method, arguments) -> {
+                    if (method.getName().equals("read")
+                            && sound.snapshots().list(0).stream().anyMatch(id -> id.index() >= (long) arguments[1])) {
+                        throw new StorageException("rotten");
+                    }
+                    return method.invoke(sound.openLog(), arguments);
+                });
+        return new Memory(sound.snapshots(), log);
     }
 
     @Test
