@@ -1,5 +1,6 @@
 package dev.coracle.rocksdb;
 
+import dev.coracle.node.Directories;
 import dev.coracle.node.Disk;
 import dev.coracle.node.FileDisk;
 import dev.coracle.node.StorageException;
@@ -39,17 +40,14 @@ import org.rocksdb.WriteOptions;
 final class Database implements AutoCloseable {
     static final int MAX_OPEN_FILES = 256;
 
-    /** What an empty file system holds at its mount point. */
-    static final String LOST_AND_FOUND = "lost+found";
-
     /** How RocksDB says that a database was created whole. */
     private static final String CURRENT = "CURRENT";
 
     /** What the names of RocksDB's own logs end with. */
     private static final String LOG = ".log";
 
-    /** A file that is there for as long as the database beside it is incomplete. */
-    private static final String CREATING = "CREATING";
+    /** The subdirectory in which a new database is built. */
+    private static final String BUILDING = "new.tmp";
 
     private static final byte[] FORMAT = "coracle log 1".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] NO_FORMAT = {};
@@ -132,7 +130,7 @@ final class Database implements AutoCloseable {
         NativeCode.load();
         try {
             Disk disk = new FileDisk();
-            if (!disk.exists(directory.resolve(CURRENT)) || disk.exists(directory.resolve(CREATING))) {
+            if (!disk.exists(directory.resolve(CURRENT))) {
                 create(disk, directory, settings);
             } else if (disk.list(directory).stream().noneMatch(name -> name.endsWith(LOG))) {
                 // RocksDB always has one, and takes its absence for an empty one.
@@ -164,30 +162,44 @@ final class Database implements AutoCloseable {
         }
     }
 
-    /** Makes a database in place, since the directory may be a link or a mount. What a crash has left of one is replaced. */
+    /**
+     * Builds a database in a subdirectory and moves its files up, {@code CURRENT} last, so that it is there whole or not at
+     * all. The directory stays in its place, since it may be a link or a mount point.
+     */
     private static void create(Disk disk, Path directory, RocksDbOptions settings)
             throws IOException, StorageException {
-        disk.createDurably(directory);
-        List<String> found = new ArrayList<>(disk.list(directory));
-        found.remove(LOST_AND_FOUND);
-        if (!found.isEmpty() && !found.remove(CREATING)) {
-            throw new StorageException(
-                    directory + " holds files and no RocksDB database. Give the log a directory of its"
-                            + " own, or restore the database");
-        }
-        for (String name : found) {
+        Path building = directory.resolve(BUILDING);
+        // Only while CURRENT waits to be moved are the files those of an unfinished database.
+        boolean unfinished = disk.exists(building.resolve(CURRENT));
+        for (String name : Directories.contents(disk, directory)) {
+            if (directory.resolve(name).equals(building)) {
+                continue;
+            }
+            if (!unfinished) {
+                throw new StorageException(directory + " holds files and no RocksDB database. Give the log a directory"
+                        + " of its own, or restore the database");
+            }
             disk.delete(directory.resolve(name));
+            disk.syncDirectory(directory);
         }
-        disk.open(directory.resolve(CREATING), Disk.Mode.CREATE_OR_TRUNCATE).close();
-        disk.syncDirectory(directory);
-        try (Database database = new Database(directory, settings, true);
+        Directories.deleteContents(disk, building);
+        disk.createDurably(directory);
+        disk.createDurably(building);
+        try (Database database = new Database(building, settings, true);
                 WriteBatch batch = new WriteBatch()) {
             batch.put(Keys.FORMAT, FORMAT);
             database.write(batch, true);
         } catch (RocksDBException e) {
             throw failed("create", directory, e);
         }
-        disk.delete(directory.resolve(CREATING));
+        for (String name : disk.list(building)) {
+            if (!name.equals(CURRENT)) {
+                disk.rename(building.resolve(name), directory.resolve(name));
+            }
+        }
+        disk.syncDirectory(directory);
+        disk.rename(building.resolve(CURRENT), directory.resolve(CURRENT));
+        disk.delete(building);
         disk.syncDirectory(directory);
     }
 

@@ -13,6 +13,7 @@ import dev.coracle.node.TermIndex;
 import dev.coracle.raft.Check;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.Entry;
+import dev.coracle.raft.EntryId;
 import dev.coracle.raft.HardState;
 import dev.coracle.raft.SnapshotMetadata;
 import java.io.IOException;
@@ -135,6 +136,12 @@ public final class RocksDbLogStore implements LogStore {
         Check.that(found != null, "group %d was recovered before", id);
         group.recovered = null;
         return Objects.requireNonNull(found);
+    }
+
+    @Override
+    public List<EntryId> retainedTerms(long id) {
+        Group group = groups.get(id);
+        return group == null ? List.of() : group.history.terms().toList();
     }
 
     // ---- reading

@@ -1,5 +1,6 @@
 package dev.coracle.rocksdb;
 
+import dev.coracle.node.Directories;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -64,7 +65,7 @@ final class StateDatabase implements SharedMemory.Buffer {
         StateDatabase opened = null;
         try (Stream<Path> files = Files.list(directory)) {
             configure.accept(
-                    options.setCreateIfMissing(files.allMatch(file -> file.endsWith(Database.LOST_AND_FOUND))));
+                    options.setCreateIfMissing(files.allMatch(file -> file.endsWith(Directories.LOST_AND_FOUND))));
             options.makeSafe();
             opened = new StateDatabase(directory, options, RocksDB.open(options, directory.toString()), memory);
             if (options.writeBufferManager() == memory.buffers) {

@@ -25,6 +25,11 @@ class RocksDbContractTest extends LogStoreContract {
     }
 
     @Override
+    protected boolean retainsEntries() {
+        return true;
+    }
+
+    @Override
     protected boolean holdsSeveralGroups() {
         return true;
     }

@@ -279,18 +279,19 @@ class RocksDbLogStoreTest {
 
     @Test
     void whatACrashLeftOfACreationIsReplaced() throws StorageException, IOException {
-        Files.createDirectories(directory());
-        for (String name : List.of("CREATING", "CURRENT", "000004.log")) {
+        Files.createDirectories(directory().resolve("new.tmp"));
+        for (String name : List.of("new.tmp/CURRENT", "000004.log")) {
             Files.write(directory().resolve(name), new byte[] {1});
         }
 
         assertThat(recovered().entries()).isEmpty();
-        assertThat(directory().resolve("CREATING")).doesNotExist();
+        assertThat(directory().resolve("new.tmp")).doesNotExist();
     }
 
     @Test
     void aLogIsCreatedBehindALinkAndBesideLostAndFound() throws StorageException, IOException {
         Path lost = Files.createDirectories(root.resolve("mount/lost+found"));
+        Files.createDirectories(root.resolve("mount/log.left-2"));
         Files.createSymbolicLink(directory(), root.resolve("mount"));
 
         assertThat(recovered().entries()).isEmpty();
