@@ -115,6 +115,11 @@ public interface Disk {
         throw new FileSystemException(name.toString(), existing.toString(), "this disk has no hard links");
     }
 
+    /** Tells whether two directories are on one mount, which hard links between them need. True by default. */
+    default boolean isSameVolume(Path one, Path other) throws IOException {
+        return true;
+    }
+
     /** Deletes a file or an empty directory. */
     void delete(Path path) throws IOException;
 

@@ -6,6 +6,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileSystemException;
@@ -45,6 +46,8 @@ public final class FileDisk implements Disk {
      * file, too, and its inode can be that of another one then.
      */
     private static final Set<OpenFile> OPEN_FILES = Collections.newSetFromMap(new WeakHashMap<>());
+
+    private static final String NO_FILE = ".coracle-no-such-file";
 
     /** A disk whose paths are those of the default file system. */
     public FileDisk() {}
@@ -142,6 +145,20 @@ public final class FileDisk implements Disk {
         } catch (UnsupportedOperationException e) {
             Disk.super.link(existing, name);
         }
+    }
+
+    @Override
+    public boolean isSameVolume(Path one, Path other) throws IOException {
+        try {
+            // Two mounts of one file system have the same device. Linux compares mounts before it looks for the file.
+            rename(one.resolve(NO_FILE), other.resolve(NO_FILE));
+        } catch (AtomicMoveNotSupportedException e) {
+            return false;
+        } catch (NoSuchFileException e) {
+            // Other systems look for the file first.
+        }
+        return !one.getFileSystem().supportedFileAttributeViews().contains("unix")
+                || Files.getAttribute(one, "unix:dev").equals(Files.getAttribute(other, "unix:dev"));
     }
 
     @Override

@@ -41,6 +41,9 @@ final class PinnedCheckpoint implements MachineSnapshots.PinnedFiles {
     private @Nullable IOException failure;
     private long copiedBytes;
 
+    /** Where the machine creates the checkpoint if it works on another volume than that of the checkpoints. */
+    private @Nullable FileTree stage;
+
     /** The files as they were before the next command was applied, and which of them the machine does not share. */
     private record Taken(FileTree tree, SortedMap<String, Disk.Attributes> files, Set<String> copies) {}
 
@@ -61,7 +64,8 @@ final class PinnedCheckpoint implements MachineSnapshots.PinnedFiles {
     /** Called on the applier. A failure is reported by {@link #writeTo}. */
     void take(DiskStateMachine<?, ?> machine) {
         try {
-            FileTree tree = hold.newTemporary();
+            stage = working.newStage();
+            FileTree tree = stage == null ? hold.newTemporary() : stage;
             machine.checkpoint(tree.root());
             if (!tree.disk().exists(tree.root())) {
                 throw new IOException("checkpoint(target) must create the directory " + tree.root());
@@ -110,6 +114,14 @@ final class PinnedCheckpoint implements MachineSnapshots.PinnedFiles {
     public void writeTo(OutputStream out) throws IOException {
         if (taken == null) {
             throw Objects.requireNonNull(failure);
+        }
+        if (stage != null) {
+            FileTree copy = hold.newTemporary();
+            working.copyStage(stage, taken.files(), copy);
+            taken = new Taken(copy, copy.files(), taken.files().keySet());
+            copiedBytes = taken.files().values().stream()
+                    .mapToLong(Disk.Attributes::size)
+                    .sum();
         }
         Map<String, FileList.File> unchanged = unchangedFiles(taken);
         List<FileList.File> files = new ArrayList<>();
@@ -193,6 +205,9 @@ final class PinnedCheckpoint implements MachineSnapshots.PinnedFiles {
 
     @Override
     public void close() {
+        if (stage != null) {
+            working.deleteStage(stage);
+        }
         hold.close();
     }
 }

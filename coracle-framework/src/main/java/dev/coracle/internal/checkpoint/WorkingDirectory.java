@@ -10,6 +10,8 @@ import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +45,11 @@ public final class WorkingDirectory {
     private volatile FileTree tree;
 
     private boolean claimed;
+
+    /** Whether the checkpoints are on another volume, so that the machine cannot link its files there. */
+    private boolean apart;
+
+    private long stages;
     private boolean warnedOfCopies;
 
     WorkingDirectory(Disk disk, Path dataDirectory, Checkpoints checkpoints) {
@@ -93,8 +100,13 @@ public final class WorkingDirectory {
         }
         disk.syncDirectory(parent);
         Directories.deleteContents(disk, root);
-        if (!disk.list(root).isEmpty()) {
+        Path published = parent.resolve(Checkpoints.NAME);
+        apart = !disk.isSameVolume(root, disk.exists(published) ? published : parent);
+        if (apart || !disk.list(root).isEmpty()) {
             tree = new FileTree(disk, root.resolve(SUBDIRECTORY));
+        }
+        if (apart) {
+            warnOfCopies("they are on different volumes");
         }
     }
 
@@ -113,6 +125,41 @@ public final class WorkingDirectory {
                             + " DiskStateMachine empties it at every start. Give it a directory of its own");
                 }
             }
+        }
+    }
+
+    /** A new name beside the machine's files for a checkpoint of them; null if it can be made among the checkpoints. */
+    @Nullable
+    FileTree newStage() {
+        return apart ? new FileTree(disk, root.resolve("checkpoint-" + ++stages)) : null;
+    }
+
+    /** Copies a checkpoint from its stage to the other volume. Called by the snapshot writer. */
+    void copyStage(FileTree stage, Map<String, Disk.Attributes> files, FileTree target) throws IOException {
+        disk.createDirectories(target.root());
+        for (Map.Entry<String, Disk.Attributes> file : files.entrySet()) {
+            Path path = target.path(file.getKey());
+            disk.createDirectories(Objects.requireNonNull(path.getParent()));
+            try (DiskFile copy = disk.open(path, Disk.Mode.CREATE_NEW)) {
+                stage.read(file.getKey(), (piece, position) -> {
+                    checkpoints.requireOpen();
+                    copy.write(piece, position);
+                });
+            }
+            if (!file.getValue().equals(stage.find(file.getKey()))) {
+                throw new IOException(stage.path(file.getKey()) + " was modified. If the state machine writes to it,"
+                        + " checkpoint must copy it and neverChanges must be false for it");
+            }
+        }
+    }
+
+    /** Deletes a stage, unless the member has closed. The next start deletes what is left. */
+    void deleteStage(FileTree stage) {
+        try {
+            checkpoints.requireOpen();
+            stage.delete();
+        } catch (IOException e) {
+            LOG.debug("{} is not deleted", stage.root(), e);
         }
     }
 

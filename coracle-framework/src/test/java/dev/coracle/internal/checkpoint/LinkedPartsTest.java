@@ -2,6 +2,7 @@ package dev.coracle.internal.checkpoint;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import dev.coracle.Cluster;
 import dev.coracle.Codec;
@@ -18,7 +19,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.AnnotatedElementContext;
+import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.io.TempDirFactory;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -111,6 +115,33 @@ class LinkedPartsTest {
         }
         assertVolumesAreUsed("b");
         assertThat(data.resolve("wal.left-2")).isDirectoryContaining("glob:**.wal");
+    }
+
+    @Test
+    void aMachineThatLinksItsFilesWorksOnAnotherFileSystemThanItsCheckpoints(
+            @TempDir(factory = SharedMemory.class) Path other) throws Exception {
+        assumeFalse(new FileDisk().isSameVolume(root, other), "there is no second file system");
+        Files.createSymbolicLink(Files.createDirectory(root.resolve("a")).resolve("state"), other);
+
+        startAndWrite("a", "one");
+        try (var raft = builder("a").start()) {
+            write(raft, "two");
+            write(raft, "three");
+            Cluster.until("the deletion of the stage", () -> !Files.exists(other.resolve("checkpoint-2")));
+        }
+        assertThat(startAndWrite("a", "four")).containsExactly("one", "two", "three", "four");
+    }
+
+    /** On Linux, {@code /dev/shm} is a file system of its own. */
+    static final class SharedMemory implements TempDirFactory {
+        @Override
+        public Path createTempDirectory(AnnotatedElementContext element, ExtensionContext extension)
+                throws IOException {
+            Path shared = Path.of("/dev/shm");
+            return Files.isWritable(shared)
+                    ? Files.createTempDirectory(shared, "junit")
+                    : Files.createTempDirectory("junit");
+        }
     }
 
     @ParameterizedTest
