@@ -197,6 +197,7 @@ public final class WalCommand implements Runnable {
         Path target = WalRepair.wipe(disk, location);
         out().println("moved everything to " + target + ". Now let the node join its cluster again; delete that"
                 + " directory once it has");
+        out().println("the files of a part on another volume stay there, in a subdirectory NAME.wiped-N");
         return WalVerdict.SOUND.exitStatus();
     }
 

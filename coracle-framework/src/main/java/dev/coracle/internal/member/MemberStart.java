@@ -183,7 +183,7 @@ final class MemberStart {
         if (!fresh && !directory.holdsLog()) {
             throw new StorageException(
                     "the log in " + directory.log() + " is missing, and with it what " + Ids.nameOf(file.id())
-                            + " voted for and acknowledged. Put it back if it was moved, but no older copy, and use"
+                            + " voted for and acknowledged. Mount its volume, if it has one. Put it back if it was moved, but no older copy, and use"
                             + " the kind of log that it had before; or remove the node from its cluster and let it"
                             + " join again with an empty directory");
         }
