@@ -16,14 +16,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends one request whose application code hangs or throws on every member that runs it, and checks {@link
- * Invariant#HARM_STAYS_LOCAL}. The cluster is whole and idle, so that each pinned state is due to this request.
+ * Invariant#HARM_STAYS_LOCAL}. The cluster is whole, since a client that loses touch with a member may rightly ask the next.
  */
 final class HarmfulRequest<C, R extends @Nullable Object> {
     /** Long enough for a client to give up on two members, and to reach a third. */
     private static final Duration TIMEOUT = Duration.ofMillis(2_500);
 
-    /** Lets the snapshots end that were under way. */
+    /** Lets the members that have just started or caught up settle down. */
     private static final Duration SETTLING = Duration.ofNanos(3 * Nemesis.TIMEOUT_NANOS);
+
+    /** The numbers of the calls that make a member pin its state: for a backup, a verification and its trial. */
+    private static final List<Integer> PINNING_CALLS = List.of(17, 40, 41);
 
     private final SimulatedCluster<Numbered<C>, Numbered<R>> cluster;
     private final Operator operator;
@@ -66,6 +69,10 @@ final class HarmfulRequest<C, R extends @Nullable Object> {
         } else {
             boolean hangs = random.nextInt(3) > 0;
             members.forEach(member -> member.allowHarm(() -> {
+                if (PINNING_CALLS.stream().noneMatch(member::wasCalled)) {
+                    // A snapshot that was due.
+                    return;
+                }
                 if (!hangs) {
                     throw new Application.BugError();
                 }

@@ -10,6 +10,7 @@ import dev.coracle.node.RaftNode;
 import io.grpc.ChannelCredentials;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
@@ -64,6 +65,9 @@ final class SimProcess {
 
     /** The applier's thread while it hangs. */
     private @Nullable Coroutine hanging;
+
+    /** The kinds of the requests that have arrived since {@link #allowHarm}. */
+    private final BitSet calls = new BitSet();
 
     SimProcess(
             Host host,
@@ -122,6 +126,15 @@ final class SimProcess {
     /** Lets the state machine run harmful code from now on, among it {@code atPin} whenever its state is pinned. */
     void allowHarm(Runnable atPin) {
         pinCode = atPin;
+        calls.clear();
+    }
+
+    void onCall(int kind) {
+        calls.set(kind);
+    }
+
+    boolean wasCalled(int kind) {
+        return calls.get(kind);
     }
 
     /** Called by the state machine at the beginning of a snapshot, a checkpoint or a digest. */

@@ -435,6 +435,7 @@ final class SimulatedNetwork {
             responder.refuse(verdict.text());
             return;
         }
+        target.process.onCall(kind);
         try {
             target.binding.callHandler().handle(from, kind, request, responder);
         } catch (RuntimeException e) {
