@@ -6,12 +6,14 @@ import dev.coracle.node.AgentRunner;
 import dev.coracle.node.Clock;
 import dev.coracle.node.NodeConfig;
 import dev.coracle.node.RaftNode;
+import dev.coracle.node.transport.DaemonThreads;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -23,8 +25,19 @@ public final class RealThreads implements World.Threads {
 
     /** Shared by all members and clients of the process, since callbacks may still run after these are closed. */
     private static final Executor CALLBACKS = new CallbackPool(
-            Math.max(2, Runtime.getRuntime().availableProcessors() - 1),
-            new RealThreads().worker("coracle-callback-watcher"));
+            Math.max(2, Runtime.getRuntime().availableProcessors() - 1), sharedWorker("coracle-callback-watcher"));
+
+    /** A worker for the whole process. Nobody closes it, so it has a thread only while it has tasks. */
+    public static World.Worker sharedWorker(String name) {
+        RealWorker worker = new RealWorker(DaemonThreads.shared(name), logging(name));
+        worker.executor.setKeepAliveTime(1, TimeUnit.SECONDS);
+        worker.executor.allowCoreThreadTimeOut(true);
+        return worker;
+    }
+
+    private static Consumer<Throwable> logging(String name) {
+        return thrown -> LOG.error("a task of {} failed", name, thrown);
+    }
 
     @Override
     public AutoCloseable run(RaftNode node, NodeConfig config, Clock clock, Consumer<Throwable> onError) {
@@ -33,12 +46,17 @@ public final class RealThreads implements World.Threads {
 
     @Override
     public World.Worker worker(String name) {
-        return worker(name, thrown -> LOG.error("a task of {} failed", name, thrown));
+        return worker(name, logging(name));
     }
 
     @Override
     public World.Worker worker(String name, Consumer<Throwable> onError) {
-        return new RealWorker(name, onError);
+        ThreadFactory daemons = task -> {
+            Thread thread = new Thread(task, name);
+            thread.setDaemon(true);
+            return thread;
+        };
+        return new RealWorker(daemons, onError);
     }
 
     @Override
@@ -67,13 +85,9 @@ public final class RealThreads implements World.Threads {
         private final ScheduledThreadPoolExecutor executor;
         private final Consumer<Throwable> onError;
 
-        RealWorker(String name, Consumer<Throwable> onError) {
+        RealWorker(ThreadFactory threads, Consumer<Throwable> onError) {
             this.onError = onError;
-            executor = new ScheduledThreadPoolExecutor(1, task -> {
-                Thread thread = new Thread(task, name);
-                thread.setDaemon(true);
-                return thread;
-            });
+            executor = new ScheduledThreadPoolExecutor(1, threads);
             executor.setRemoveOnCancelPolicy(true);
             executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
         }

@@ -57,7 +57,7 @@ public final class Burst {
     private Burst() {}
 
     private static ScheduledThreadPoolExecutor newTimer() {
-        var timer = new ScheduledThreadPoolExecutor(1, DaemonThreads.named("coracle-burst-timer"));
+        var timer = new ScheduledThreadPoolExecutor(1, DaemonThreads.shared("coracle-burst-timer"));
         timer.setKeepAliveTime(IDLE_SECONDS, TimeUnit.SECONDS);
         timer.allowCoreThreadTimeOut(true);
         return timer;

@@ -1,5 +1,6 @@
 package dev.coracle.node.transport;
 
+import java.security.PrivilegedAction;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -20,6 +21,30 @@ public final class DaemonThreads {
             thread.setDaemon(true);
             return thread;
         };
+    }
+
+    /**
+     * Makes threads that serve all users of this class loader, and may outlive the one that causes their start. They
+     * inherit nothing that would keep that user's class loader. They must end when they are idle, or would keep this one.
+     */
+    public static ThreadFactory shared(String name) {
+        AtomicInteger number = new AtomicInteger();
+        return task -> withoutCallers(() -> {
+            ThreadGroup root = Thread.currentThread().getThreadGroup();
+            while (root.getParent() != null) {
+                root = root.getParent();
+            }
+            Thread thread = new Thread(root, task, name + "-" + number.incrementAndGet(), 0, false);
+            thread.setContextClassLoader(DaemonThreads.class.getClassLoader());
+            thread.setDaemon(true);
+            return thread;
+        });
+    }
+
+    /** Before Java 24, a new thread keeps the class loaders of all code on its creator's stack. */
+    @SuppressWarnings("removal")
+    private static Thread withoutCallers(PrivilegedAction<Thread> create) {
+        return Runtime.version().feature() < 24 ? java.security.AccessController.doPrivileged(create) : create.run();
     }
 
     /**

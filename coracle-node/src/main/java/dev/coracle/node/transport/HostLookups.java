@@ -22,7 +22,7 @@ public final class HostLookups {
     /** While this many names are being looked up, further ones count as unknown. */
     private static final int MAX_LOOKUPS = 256;
 
-    private final ThreadFactory threads = DaemonThreads.named("coracle-name");
+    private final ThreadFactory threads = DaemonThreads.shared("coracle-name");
     private final Function<String, List<InetAddress>> nameServer;
 
     /** Guarded by this. A name is a key exactly while a thread looks it up. */
