@@ -7,6 +7,7 @@ import dev.coracle.cli.torture.Shell.ShellException;
 import dev.coracle.examples.ThisProgram;
 import dev.coracle.examples.demo.MemstoreProcess;
 import dev.coracle.examples.demo.Web;
+import dev.coracle.node.transport.HostPort;
 import dev.coracle.testkit.history.KeyValueMap;
 import dev.coracle.testkit.history.LinearizabilityChecker;
 import dev.coracle.testkit.history.Outcome;
@@ -233,11 +234,11 @@ final class Torture implements Run {
         StringBuilder text = new StringBuilder();
         for (Member member : members) {
             choosePorts(lab, member);
-            String[] address = member.process().raftAddress().split(":", -1);
+            HostPort address = HostPort.parse(member.process().raftAddress(), "address");
             text.append("[[raft.peers]]\nip = \"")
-                    .append(address[0])
+                    .append(address.host())
                     .append("\"\nport = ")
-                    .append(address[1]);
+                    .append(address.port());
             text.append("\nnode_id = ").append(member.index() + 1).append("\nrole = \"voter\"\n");
         }
         Files.writeString(cluster, text);

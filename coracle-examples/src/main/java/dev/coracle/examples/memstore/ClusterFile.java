@@ -1,6 +1,7 @@
 package dev.coracle.examples.memstore;
 
 import dev.coracle.Member;
+import dev.coracle.node.transport.HostPort;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -56,7 +57,7 @@ final class ClusterFile {
         }
         String key = peer.has("host") ? "host" : "ip";
         String host = peer.text(key);
-        if (!HostPort.isIp(host) && !HOST_NAME.matcher(host).matches()) {
+        if (!Addresses.isIp(host) && !HOST_NAME.matcher(host).matches()) {
             throw peer.bad(key, "must be an IPv4 or IPv6 address or a host name, without a port");
         }
         int port = (int) peer.integer("port", 1, 65_535);

@@ -8,6 +8,7 @@ import dev.coracle.TlsFiles;
 import dev.coracle.commands.DurationConverter;
 import dev.coracle.examples.DirectoryConverter;
 import dev.coracle.examples.memstore.MemstoreConfig.Concern;
+import dev.coracle.node.transport.HostPort;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -205,10 +206,10 @@ abstract class MemberOptions {
     final Consumer<RaftBuilder<?, ?, ?>> settings(MemstoreConfig config) throws ConfigException, IOException {
         refuseUnsupported(config);
         config.warnings().forEach(LOGGER::warn);
-        String listening = HostPort.parse("--raft-addr", raftAddress).toString();
+        String listening = Addresses.parse("--raft-addr", raftAddress).toString();
         String advertised = advertisedAddress == null
                 ? listening
-                : HostPort.parse("--advertise-addr", advertisedAddress).toString();
+                : Addresses.parse("--advertise-addr", advertisedAddress).toString();
         TlsFiles tls = certificates == null ? null : certificates.read(certificates.authorities);
         Consumer<RaftBuilder<?, ?, ?>> chosen = chooseOrigin(advertised);
         return builder -> {
@@ -288,7 +289,7 @@ abstract class MemberOptions {
 
     /** Where the member keeps everything. */
     Path directory() {
-        return dataDirectory == null ? defaultDirectory(HostPort.parse("--raft-addr", raftAddress)) : dataDirectory;
+        return dataDirectory == null ? defaultDirectory(Addresses.parse("--raft-addr", raftAddress)) : dataDirectory;
     }
 
     /** What the operator typed to give the framework a setting. */
@@ -323,7 +324,7 @@ abstract class MemberOptions {
         if (origin == null) {
             return RaftBuilder::bootstrap;
         } else if (origin.peerAddress != null) {
-            String peer = HostPort.parse("--peer-addr", origin.peerAddress).toString();
+            String peer = Addresses.parse("--peer-addr", origin.peerAddress).toString();
             return builder -> builder.join(peer);
         } else if (origin.companions != null) {
             if (origin.companions.isEmpty()) {
@@ -332,7 +333,7 @@ abstract class MemberOptions {
             }
             String[] companions = origin.companions.stream()
                     .map(companion ->
-                            HostPort.parse("--companions", companion.strip()).toString())
+                            Addresses.parse("--companions", companion.strip()).toString())
                     .toArray(String[]::new);
             return builder -> builder.bootstrap(companions);
         } else if (origin.clusterFile != null) {

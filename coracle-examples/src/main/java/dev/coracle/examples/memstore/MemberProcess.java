@@ -5,6 +5,7 @@ import dev.coracle.StartException;
 import dev.coracle.StopReason;
 import dev.coracle.examples.Signals;
 import dev.coracle.node.StorageException;
+import dev.coracle.node.transport.HostPort;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -75,7 +76,7 @@ final class MemberProcess {
             MemstoreConfig config = settings().config();
             UnusedVariables.check(System.getenv(), spec.commandLine().getParseResult())
                     .forEach(LOGGER::warn);
-            webHost = webAddress == null ? null : HostPort.parse("--web-server", webAddress);
+            webHost = webAddress == null ? null : Addresses.parse("--web-server", webAddress);
             return program.run(config);
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), e.getMessage(), e);

@@ -2,6 +2,7 @@ package dev.coracle.examples.memstore;
 
 import dev.coracle.TlsFiles;
 import dev.coracle.etcd.EtcdServer;
+import dev.coracle.node.transport.HostPort;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -111,7 +112,8 @@ final class StoreOptions extends MemberOptions {
     /** Tries an address before the member starts: one that has joined and then cannot listen would be down for its cluster. */
     private static void probe(URI url) throws IOException {
         try (ServerSocket socket = new ServerSocket()) {
-            socket.bind(new InetSocketAddress(url.getHost(), url.getPort()));
+            HostPort address = HostPort.parse(url.getRawAuthority(), LISTEN);
+            socket.bind(new InetSocketAddress(address.host(), address.port()));
             if (url.getScheme().equals("http") && !socket.getInetAddress().isLoopbackAddress()) {
                 LOGGER.warn(
                         "{}: whoever reaches {} may read and change all keys; https admits only certificates",

@@ -10,6 +10,7 @@ import dev.coracle.metrics.MonitoringEndpoints;
 import dev.coracle.metrics.OriginGuard;
 import dev.coracle.metrics.RaftMetrics;
 import dev.coracle.metrics.StatusPage;
+import dev.coracle.node.transport.HostPort;
 import dev.coracle.node.transport.OpenFiles;
 import dev.coracle.raft.RoleName;
 import io.javalin.Javalin;

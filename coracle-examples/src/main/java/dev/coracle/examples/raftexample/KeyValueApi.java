@@ -2,6 +2,7 @@ package dev.coracle.examples.raftexample;
 
 import dev.coracle.metrics.OriginGuard;
 import dev.coracle.node.Failure;
+import dev.coracle.node.transport.HostPort;
 import dev.coracle.node.transport.OpenFiles;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.ConfChangeType;
@@ -236,10 +237,7 @@ final class KeyValueApi implements AutoCloseable {
         try {
             URI url = new URI(text);
             return "http".equals(url.getScheme())
-                    && url.getHost() != null
-                    && url.getPort() > 0
-                    && url.getPort() < 1 << 16
-                    && text.equals("http://" + url.getHost() + ":" + url.getPort());
+                    && HostPort.ofUrl(url).filter(address -> address.port() > 0).isPresent();
         } catch (URISyntaxException e) {
             return false;
         }

@@ -230,7 +230,7 @@ class ConfigTest {
     @ValueSource(
             strings = {"", "host", ":1", "host:", "host:65536", "host:123456", "::1:80", "[::1]", "a b:1", "h/x:1"})
     void addressesThatAreNoneAreRefused(String text) {
-        assertThatThrownBy(() -> HostPort.parse("--raft-addr", text))
+        assertThatThrownBy(() -> Addresses.parse("--raft-addr", text))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageStartingWith("--raft-addr: \"" + text + "\" must be host:port");
     }
@@ -238,7 +238,7 @@ class ConfigTest {
     @Test
     void addressesPrintAsTheyAreWritten() {
         for (String text : new String[] {"127.0.0.1:0", "localhost:65535", "[::1]:80", "node-1.example:7"}) {
-            assertThat(HostPort.parse("--raft-addr", text)).hasToString(text);
+            assertThat(Addresses.parse("--raft-addr", text)).hasToString(text);
         }
     }
 

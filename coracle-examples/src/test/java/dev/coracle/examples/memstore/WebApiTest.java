@@ -11,6 +11,7 @@ import dev.coracle.RaftBuilder;
 import dev.coracle.StopReason;
 import dev.coracle.examples.Ports;
 import dev.coracle.metrics.MemberObserver;
+import dev.coracle.node.transport.HostPort;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
@@ -381,7 +382,7 @@ class WebApiTest {
 
     @Test
     void aMemberThatIsStillStartingSaysSo() throws Exception {
-        try (WebApi early = WebApi.start(HostPort.parse("web", "127.0.0.1:0"), settings(10))) {
+        try (WebApi early = WebApi.start(Addresses.parse("web", "127.0.0.1:0"), settings(10))) {
             for (String path : new String[] {"/store/1", "/leader", "/peers", "/debug", "/digest"}) {
                 assertThat(send("GET", early, path).status()).isEqualTo(503);
                 assertThat(send("GET", early, path).text()).contains("still starting");
@@ -406,7 +407,7 @@ class WebApiTest {
 
     @Test
     void requestsBeyondTheBoundAreRefused() throws Exception {
-        try (WebApi busy = WebApi.start(HostPort.parse("web", "127.0.0.1:0"), settings(0))) {
+        try (WebApi busy = WebApi.start(Addresses.parse("web", "127.0.0.1:0"), settings(0))) {
             busy.serve(single, new HashStore(), new MemberObserver());
             assertThat(send("GET", busy, "/store/1").status()).isEqualTo(503);
             assertThat(send("GET", busy, "/store/1").text()).contains("too many requests");
@@ -546,7 +547,7 @@ class WebApiTest {
     }
 
     private static WebApi start(Raft<MapCommand, Boolean, HashStore> raft, HashStore store) throws IOException {
-        WebApi api = WebApi.start(HostPort.parse("web", "127.0.0.1:0"), settings(100));
+        WebApi api = WebApi.start(Addresses.parse("web", "127.0.0.1:0"), settings(100));
         api.serve(raft, store, new MemberObserver());
         return api;
     }

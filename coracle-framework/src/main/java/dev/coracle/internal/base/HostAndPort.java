@@ -1,12 +1,9 @@
 package dev.coracle.internal.base;
 
 import dev.coracle.node.transport.HostPort;
-import java.util.Set;
 
 /** Validation of {@code host:port} addresses. */
 public final class HostAndPort {
-    private static final Set<String> WILDCARDS = Set.of("0.0.0.0", "::", "0:0:0:0:0:0:0:0");
-
     private HostAndPort() {}
 
     /** Validates an address. The error names the field. */
@@ -19,6 +16,6 @@ public final class HostAndPort {
 
     /** Whether the host is a wildcard such as {@code 0.0.0.0}. */
     public static boolean isWildcard(String address) {
-        return WILDCARDS.contains(HostPort.parse(address, "address").host());
+        return HostPort.parse(address, "address").isWildcard();
     }
 }

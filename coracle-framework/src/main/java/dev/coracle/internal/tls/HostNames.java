@@ -1,16 +1,14 @@
 package dev.coracle.internal.tls;
 
+import dev.coracle.node.transport.CertificateHosts;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.security.cert.X509Certificate;
-import java.util.List;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Compares hosts with the names in certificates, without any look-up. */
 final class HostNames {
     private static final Pattern IP_ADDRESS = Pattern.compile("[0-9.]+|.*:.*");
-    private static final Pattern COMMON_NAME = Pattern.compile("(?:^|[,+])CN=([^,+]+)");
 
     private HostNames() {}
 
@@ -20,12 +18,7 @@ final class HostNames {
 
     /** Whether a name matches a host: as the same IP address, exactly, or by a wildcard label (RFC 6125 §6.4.3). */
     static boolean matches(String name, String host) {
-        if (isAddress(host)) {
-            return canonical(name).equals(canonical(host));
-        }
-        String relative = host.endsWith(".") ? host.substring(0, host.length() - 1) : host;
-        int dot = relative.indexOf('.');
-        return name.equalsIgnoreCase(relative) || (dot > 0 && name.equalsIgnoreCase('*' + relative.substring(dot)));
+        return isAddress(host) ? canonical(name).equals(canonical(host)) : CertificateHosts.matches(name, host);
     }
 
     /** The one spelling of an IPv6 address's bytes, without its zone. Other text is unchanged. */
@@ -41,14 +34,10 @@ final class HostNames {
         }
     }
 
-    /** Whether callers accept a certificate for a host. The JDK uses the common name if there is no DNS name. */
+    /** Whether callers accept a certificate for a host. */
     static boolean serves(X509Certificate certificate, String host) {
-        List<String> hosts = CertificateRoles.of(certificate).hosts();
-        if (!isAddress(host) && hosts.stream().allMatch(HostNames::isAddress)) {
-            Matcher common =
-                    COMMON_NAME.matcher(certificate.getSubjectX500Principal().getName());
-            return common.find() && matches(common.group(1), host);
-        }
-        return hosts.stream().anyMatch(name -> matches(name, host));
+        return isAddress(host)
+                ? CertificateRoles.of(certificate).hosts().stream().anyMatch(name -> matches(name, host))
+                : CertificateHosts.serves(certificate, host);
     }
 }

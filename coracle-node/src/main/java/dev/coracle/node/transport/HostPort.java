@@ -1,5 +1,11 @@
 package dev.coracle.node.transport;
 
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
 /**
  * An address, written {@code host:port}; an IPv6 address stands in brackets.
  *
@@ -12,6 +18,11 @@ public record HostPort(String host, int port) {
 
     /** The longest name that there is, and a port. */
     private static final int MOST_CHARACTERS = 259;
+
+    private static final List<String> WILDCARDS = List.of("0.0.0.0", "::", "0:0:0:0:0:0:0:0");
+
+    /** Names that resolvers know, although RFC 1123 does not allow all of them. Docker Compose makes such names. */
+    private static final Pattern NAME = Pattern.compile("[\\w.-]+");
 
     /**
      * Reads an address.
@@ -49,6 +60,33 @@ public record HostPort(String host, int port) {
             throw new IllegalArgumentException(field + " " + address + " must have a port from 0 to " + MOST_PORT);
         }
         return new HostPort(host, port);
+    }
+
+    /** The address of a URL that is exactly {@code scheme://host:port}; empty for any other. */
+    public static Optional<HostPort> ofUrl(URI url) {
+        try {
+            HostPort address = parse(String.valueOf(url.getRawAuthority()), "URL");
+            boolean valid = url.getHost() != null || NAME.matcher(address.host).matches();
+            return valid && url.toString().equals(url.getScheme() + "://" + address)
+                    ? Optional.of(address)
+                    : Optional.empty();
+        } catch (IllegalArgumentException e) {
+            return Optional.empty();
+        }
+    }
+
+    /** Whether the host stands for every address of the machine, as {@code 0.0.0.0} does. */
+    public boolean isWildcard() {
+        return WILDCARDS.contains(host);
+    }
+
+    /** Whether {@link URI}, and with it gRPC and the JDK's TLS, takes the host for one. An underscore prevents that. */
+    public boolean hasStandardHost() {
+        try {
+            return new URI(null, null, host, port, null, null, null).getHost() != null;
+        } catch (URISyntaxException e) {
+            return false;
+        }
     }
 
     @Override

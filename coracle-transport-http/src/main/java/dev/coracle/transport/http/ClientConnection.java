@@ -2,6 +2,7 @@ package dev.coracle.transport.http;
 
 import static dev.coracle.transport.http.Outcomes.ignore;
 
+import dev.coracle.node.transport.CertificateHosts;
 import dev.coracle.node.transport.HostLookups;
 import dev.coracle.node.transport.HostPort;
 import io.netty.bootstrap.Bootstrap;
@@ -37,6 +38,7 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 
 /** A connection that this node opens, with the answers that come over it. Everything happens on the event loop. */
@@ -119,9 +121,26 @@ abstract class ClientConnection extends ChannelInboundHandlerAdapter {
             SslHandler handler = tls.newHandler(fresh.alloc(), address.host(), address.port());
             handler.setHandshakeTimeout(context.config.handshakeTimeout.toNanos(), TimeUnit.NANOSECONDS);
             fresh.pipeline().addLast(handler);
+            if (!address.hasStandardHost() && CertificateHosts.takeOver(handler.engine())) {
+                ignore(handler.handshakeFuture().addListener(done -> {
+                    if (done.isSuccess()) {
+                        verifyHost(fresh.pipeline().context(handler), handler);
+                    }
+                }));
+            }
         }
         fresh.pipeline().addLast(new HttpClientCodec(decoderConfig(), false, false), this);
         CloseOnFailedWrite.guard(fresh);
+    }
+
+    private void verifyHost(ChannelHandlerContext tls, SslHandler handler) {
+        try {
+            CertificateHosts.verify(handler.engine().getSession(), address.host());
+        } catch (SSLHandshakeException e) {
+            // Closes the socket below the TLS handler, which would first send the request that waits in it.
+            ignore(tls.close());
+            end(reason(e));
+        }
     }
 
     /** The connection is there: time to send a request. */

@@ -63,7 +63,7 @@ class HttpTlsTest {
                 "-groupname",
                 "secp256r1",
                 "-dname",
-                "CN=node-" + node,
+                node == 3 ? "CN=shop_store_3" : "CN=node-" + node,
                 "-ext",
                 "san=ip:127.0.0.1",
                 "-validity",
@@ -99,7 +99,7 @@ class HttpTlsTest {
     private static TrustManagerFactory trusted() throws Exception {
         KeyStore certificates = KeyStore.getInstance("PKCS12");
         certificates.load(null, null);
-        for (long node = 1; node <= 2; node++) {
+        for (long node = 1; node <= 3; node++) {
             certificates.setCertificateEntry("node-" + node, keysOf(node).getCertificate("node"));
         }
         TrustManagerFactory trusted = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
@@ -229,6 +229,51 @@ class HttpTlsTest {
             byte[] rest = client.socket.getInputStream().readAllBytes();
             assertThat(new String(rest, StandardCharsets.ISO_8859_1)).doesNotContain("HTTP");
         }
+    }
+
+    @Test
+    void aHostWithAnUnderscoreIsComparedWithTheCertificate() throws Exception {
+        trusted();
+        Path hosts = Files.writeString(directory.resolve("hosts"), "127.0.0.1 localhost shop_store_3 shop_store_4\n");
+        Path output = directory.resolve("output");
+        Process process = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-XX:TieredStopAtLevel=1",
+                        "-Djdk.net.hosts.file=" + hosts,
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        HttpTlsTest.class.getName(),
+                        directory.toString())
+                .redirectErrorStream(true)
+                .redirectOutput(output.toFile())
+                .start();
+        try {
+            boolean succeeded = process.waitFor(120, TimeUnit.SECONDS) && process.exitValue() == 0;
+            assertThat(succeeded).as(Files.readString(output)).isTrue();
+        } finally {
+            process.destroyForcibly();
+        }
+    }
+
+    /** The part of that test that needs the hosts file. */
+    public static void main(String[] arguments) throws Exception {
+        directory = Path.of(arguments[0]);
+        HttpTlsTest test = new HttpTlsTest();
+        RecordingInbound sending = new RecordingInbound();
+        RecordingInbound receiving = new RecordingInbound();
+        HttpTransport b = test.open(3, client(3), receiving, new MemorySnapshotStore(), new LinkedBlockingQueue<>());
+        HttpTransport a = test.open(1, client(1), sending, new MemorySnapshotStore(), new LinkedBlockingQueue<>());
+        a.setPeer(3, b.boundAddress().replace("127.0.0.1", "shop_store_4"));
+        a.send(0, heartbeat(1, 3, 1));
+        a.flush();
+        assertThat(RecordingInbound.next(sending.unreachable)).isEqualTo(3);
+
+        HttpTransport c = test.open(2, client(2), sending, new MemorySnapshotStore(), new LinkedBlockingQueue<>());
+        c.setPeer(3, b.boundAddress().replace("127.0.0.1", "shop_store_3"));
+        c.send(0, heartbeat(2, 3, 2));
+        c.flush();
+        assertThat(receiving.next()).isEqualTo(heartbeat(2, 3, 2));
+        test.closeAll();
     }
 
     @Test

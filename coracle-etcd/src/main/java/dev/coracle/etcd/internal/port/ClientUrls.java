@@ -1,16 +1,14 @@
 package dev.coracle.etcd.internal.port;
 
+import dev.coracle.node.transport.HostPort;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.List;
-import java.util.Set;
 
 /** The URLs at which clients reach a server. */
 public final class ClientUrls {
     private static final int MAX_URLS = 12;
     private static final int MAX_URL_CHARS = 300;
-    private static final int MAX_PORT = 65_535;
-    private static final Set<String> WILDCARDS = Set.of("0.0.0.0", "[::]");
 
     private ClientUrls() {}
 
@@ -31,10 +29,8 @@ public final class ClientUrls {
             throw new IllegalArgumentException(rule, e);
         }
         if (!("http".equals(url.getScheme()) || isEncrypted(url))
-                || url.getPort() < 0
-                || url.getPort() > MAX_PORT
                 || text.length() > MAX_URL_CHARS
-                || !url.toString().equals(url.getScheme() + "://" + url.getHost() + ":" + url.getPort())) {
+                || HostPort.ofUrl(url).isEmpty()) {
             throw new IllegalArgumentException(rule);
         }
         return url;
@@ -44,15 +40,19 @@ public final class ClientUrls {
         return "https".equals(url.getScheme());
     }
 
+    /** The address of a URL that {@link #parse} has accepted. {@link URI#getHost} is null for some of them. */
+    public static HostPort address(URI url) {
+        return HostPort.ofUrl(url).orElseThrow();
+    }
+
     public static URI withPort(URI url, int port) {
-        return URI.create(url.getScheme() + "://" + url.getHost() + ":" + port);
+        return URI.create(url.getScheme() + "://" + new HostPort(address(url).host(), port));
     }
 
     /** A URL that others can use: one for all interfaces gets the host of the member's address. */
     public static URI reachable(URI url, String raftAddress) {
-        String host = raftAddress.substring(0, raftAddress.lastIndexOf(':'));
-        return WILDCARDS.contains(url.getHost())
-                ? URI.create(url.getScheme() + "://" + host + ":" + url.getPort())
-                : url;
+        HostPort address = address(url);
+        String host = HostPort.parse(raftAddress, "raftAddress").host();
+        return address.isWildcard() ? URI.create(url.getScheme() + "://" + new HostPort(host, address.port())) : url;
     }
 }

@@ -1,21 +1,17 @@
 package dev.coracle.examples.memstore;
 
+import dev.coracle.node.transport.HostPort;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * An address to listen on or to connect to.
- *
- * @param host a name or an IP address, an IPv6 address without brackets
- * @param port from 0 to 65535
- */
-record HostPort(String host, int port) {
-    private static final Pattern FORM = Pattern.compile("(?:([^\\s:\\[\\]/]+)|\\[([^\\s\\[\\]/]+)]):([0-9]{1,5})");
+/** The addresses in options and files. */
+final class Addresses {
     private static final String OCTET = "(25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])";
     private static final Pattern IPV4 = Pattern.compile(OCTET + "(\\." + OCTET + "){3}");
     private static final Pattern IPV6_CHARACTERS = Pattern.compile("[0-9A-Fa-f.]*:[0-9A-Fa-f:.]*");
+
+    private Addresses() {}
 
     /**
      * Reads {@code host:port} or {@code [IPv6]:port}.
@@ -23,13 +19,12 @@ record HostPort(String host, int port) {
      * @throws IllegalArgumentException if {@code text} is neither, naming {@code field}
      */
     static HostPort parse(String field, String text) {
-        Matcher matcher = FORM.matcher(text);
-        int port = matcher.matches() ? Integer.parseInt(matcher.group(3)) : -1;
-        if (port < 0 || port > 65_535) {
+        try {
+            return HostPort.parse(text, field);
+        } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(
-                    field + ": \"" + text + "\" must be host:port, or [IPv6]:port, with a port from 0 to 65535");
+                    field + ": \"" + text + "\" must be host:port, or [IPv6]:port, with a port from 0 to 65535", e);
         }
-        return new HostPort(matcher.group(1) != null ? matcher.group(1) : matcher.group(2), port);
     }
 
     /** Whether {@code text} is an IP address; a name is never looked up. */
@@ -47,10 +42,5 @@ record HostPort(String host, int port) {
         } catch (UnknownHostException e) {
             return false;
         }
-    }
-
-    @Override
-    public String toString() {
-        return host.indexOf(':') >= 0 ? "[" + host + "]:" + port : host + ":" + port;
     }
 }

@@ -1,0 +1,89 @@
+package dev.coracle.node.transport;
+
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateParsingException;
+import java.security.cert.X509Certificate;
+import java.util.Collection;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLHandshakeException;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
+
+/**
+ * Compares host names with certificates. The JDK does that during a handshake, but refuses every certificate if the name
+ * is not {@linkplain HostPort#hasStandardHost standard}. For such a name a transport takes the comparison over. The
+ * trust manager still checks everything else.
+ */
+public final class CertificateHosts {
+    /** The type of a DNS name among the alternative names (RFC 5280 §4.2.1.6). */
+    private static final Integer DNS_NAME = 2;
+
+    /** Skips whole attributes, so that an escaped comma in another one's value is not taken for a separator. */
+    private static final Pattern COMMON_NAME = Pattern.compile("(?:(?:[^,+\\\\]|\\\\.)*+[,+])*?CN=([^,+]+)");
+
+    private CertificateHosts() {}
+
+    /**
+     * Turns off an engine's own comparison, before it has received the server's certificate.
+     *
+     * @return whether it was on; the caller must then {@link #verify} the session before it sends anything
+     */
+    public static boolean takeOver(SSLEngine engine) {
+        SSLParameters parameters = engine.getSSLParameters();
+        String algorithm = parameters.getEndpointIdentificationAlgorithm();
+        // Null would leave it unchanged in some JDKs.
+        parameters.setEndpointIdentificationAlgorithm("");
+        engine.setSSLParameters(parameters);
+        return algorithm != null && !algorithm.isEmpty();
+    }
+
+    /** Checks that the server of a finished handshake has a certificate for the host. */
+    public static void verify(SSLSession session, String host) throws SSLHandshakeException {
+        String refusal;
+        try {
+            X509Certificate certificate = (X509Certificate) session.getPeerCertificates()[0];
+            if (serves(certificate, host)) {
+                return;
+            }
+            refusal = certificate.getSubjectX500Principal() + " does not name the host " + host;
+        } catch (SSLPeerUnverifiedException e) {
+            refusal = "there is none";
+        }
+        SSLHandshakeException failure = new SSLHandshakeException(refusal);
+        failure.initCause(new CertificateException(refusal));
+        throw failure;
+    }
+
+    /** Whether a certificate is valid for a host name. As in the JDK, the common name counts if there is no DNS name. */
+    public static boolean serves(X509Certificate certificate, String host) {
+        Collection<List<?>> alternatives;
+        try {
+            alternatives = certificate.getSubjectAlternativeNames();
+        } catch (CertificateParsingException e) {
+            return false;
+        }
+        List<String> names = alternatives == null
+                ? List.of()
+                : alternatives.stream()
+                        .filter(name -> DNS_NAME.equals(name.get(0)))
+                        .map(name -> (String) name.get(1))
+                        .toList();
+        if (names.isEmpty()) {
+            Matcher common =
+                    COMMON_NAME.matcher(certificate.getSubjectX500Principal().getName());
+            return common.lookingAt() && matches(common.group(1), host);
+        }
+        return names.stream().anyMatch(name -> matches(name, host));
+    }
+
+    /** Whether a certificate's name matches a host name: exactly, or by a wildcard label (RFC 6125 §6.4.3). */
+    public static boolean matches(String name, String host) {
+        String relative = host.endsWith(".") ? host.substring(0, host.length() - 1) : host;
+        int dot = relative.indexOf('.');
+        return name.equalsIgnoreCase(relative) || (dot > 0 && name.equalsIgnoreCase('*' + relative.substring(dot)));
+    }
+}
