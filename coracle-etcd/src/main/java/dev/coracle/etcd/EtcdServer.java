@@ -16,6 +16,7 @@ import dev.coracle.etcd.internal.service.LockService;
 import dev.coracle.etcd.internal.watch.WatchStream;
 import dev.coracle.node.transport.DaemonThreads;
 import dev.coracle.store.Store;
+import dev.coracle.transport.grpc.internal.support.CallerThreads;
 import io.grpc.InsecureServerCredentials;
 import io.grpc.ServerCredentials;
 import java.io.IOException;
@@ -97,6 +98,7 @@ public final class EtcdServer implements AutoCloseable {
          * @param store one that {@link Store#start} has returned
          * @throws IOException if it cannot listen at one of the URLs
          * @throws IllegalArgumentException if the store has no member, or TLS and the schemes of the URLs do not fit together
+         * @throws IllegalStateException if the application's gRPC libraries do not work together
          */
         public EtcdServer start(Store store) throws IOException {
             if (listenUrls.stream().anyMatch(ClientUrls::isEncrypted) != (tls != null)) {
@@ -105,10 +107,14 @@ public final class EtcdServer implements AutoCloseable {
                                 ? " must not have https without certificates; call tls(...)"
                                 : " must have one with https, since tls(...) encrypts no other"));
             }
+            return CallerThreads.open(() -> open(store));
+        }
+
+        private EtcdServer open(Store store) throws IOException {
             EtcdServer server = new EtcdServer(store, limits, tick);
             try {
                 server.open(this);
-            } catch (IOException | RuntimeException e) {
+            } catch (IOException | RuntimeException | LinkageError e) {
                 server.close();
                 throw e;
             }
@@ -178,7 +184,10 @@ public final class EtcdServer implements AutoCloseable {
         new ClusterService(backend, advertiser).addTo(methods);
     }
 
-    /** Where it listens, with the ports that the system has chosen. */
+    /**
+     * Where it listens, with the ports that the system has chosen. For a host with an underscore, {@link URI} has only
+     * {@link URI#getAuthority}, and neither host nor port.
+     */
     public List<URI> urls() {
         return List.copyOf(urls);
     }
@@ -187,7 +196,7 @@ public final class EtcdServer implements AutoCloseable {
     @Override
     public synchronized void close() {
         backend.beginClosing();
-        ports.close(methods::stop);
+        CallerThreads.run(() -> ports.close(methods::stop));
         readers.shutdown();
     }
 }

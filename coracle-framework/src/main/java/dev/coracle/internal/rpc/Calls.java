@@ -101,6 +101,11 @@ public final class Calls {
         return is(CallException.Kind.UNTRUSTED, error);
     }
 
+    /** Whether the call failed because this process's libraries do not work together. No other call will succeed. */
+    public static boolean isLinkageFailure(Throwable error) {
+        return cause(error) instanceof CallException call && call.getCause() instanceof LinkageError;
+    }
+
     /** Of two failures, the one that says more about what to correct; {@code later} if neither does. */
     static Throwable moreTelling(@Nullable Throwable earlier, Throwable later) {
         return earlier != null && rank(earlier) > rank(later) ? earlier : later;
@@ -110,6 +115,9 @@ public final class Calls {
         if (!(cause(error) instanceof CallException call)) {
             // Either the address is invalid, or a member has replied.
             return cause(error) instanceof IllegalArgumentException ? 0 : 5;
+        }
+        if (isLinkageFailure(call)) {
+            return 7;
         }
         return switch (call.kind()) {
             case UNTRUSTED -> 6;

@@ -1,6 +1,6 @@
 package dev.coracle.transport.grpc;
 
-/** A request got no answer. The text says why. */
+/** A request got no answer. The text says why. If the cause is a {@link LinkageError}, all later ones will fail too. */
 public final class CallException extends Exception {
     private static final long serialVersionUID = 1L;
 

@@ -2,8 +2,11 @@ package dev.coracle.transport.grpc;
 
 import dev.coracle.transport.grpc.internal.calls.CallClient;
 import dev.coracle.transport.grpc.internal.dial.Dialer;
+import dev.coracle.transport.grpc.internal.support.CallerThreads;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
 import io.grpc.ChannelCredentials;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
@@ -31,6 +34,7 @@ public final class GrpcClient implements AutoCloseable {
      *
      * @param clusterId the cluster that it wants, or 0 for whichever it meets
      * @param credentials for TLS, or {@code InsecureChannelCredentials}
+     * @throws IllegalStateException if the application's gRPC libraries do not work together
      */
     public static GrpcClient open(long clusterId, ChannelCredentials credentials) {
         return open(clusterId, "", credentials);
@@ -44,9 +48,23 @@ public final class GrpcClient implements AutoCloseable {
      * @param credentials for TLS, or {@code InsecureChannelCredentials}
      */
     public static GrpcClient open(long clusterId, String clusterKind, ChannelCredentials credentials) {
+        try {
+            return CallerThreads.open(() -> create(clusterId, clusterKind, credentials));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static GrpcClient create(long clusterId, String clusterKind, ChannelCredentials credentials) {
         int maxFrameBytes = GrpcTransportConfig.DEFAULT_MAX_FRAME_BYTES;
-        NetworkThreads threads = new NetworkThreads(1);
-        Dialer dialer = new Dialer(credentials, threads, maxFrameBytes, CallClient.MAX_CONNECTIONS);
+        NetworkThreads threads = NetworkThreads.ofClient();
+        Dialer dialer;
+        try {
+            dialer = new Dialer(credentials, threads, maxFrameBytes, CallClient.MAX_CONNECTIONS);
+        } catch (RuntimeException | LinkageError e) {
+            threads.close(CLOSE_MILLIS);
+            throw e;
+        }
         CallClient calls =
                 new CallClient(threads, dialer, 0, clusterKind, maxFrameBytes, GrpcTransportConfig.DEFAULT_MAX_CALLS);
         return new GrpcClient(calls, clusterId, () -> {
@@ -92,6 +110,6 @@ public final class GrpcClient implements AutoCloseable {
     /** Breaks off what is under way and ends the threads. Closing again does nothing. */
     @Override
     public void close() {
-        onClose.run();
+        CallerThreads.run(onClose);
     }
 }

@@ -20,6 +20,7 @@ import io.grpc.TlsChannelCredentials;
 import io.grpc.TlsServerCredentials;
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.reflect.Proxy;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,13 +32,16 @@ import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.SSLSocket;
+import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509TrustManager;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -205,6 +209,43 @@ class TlsTest {
         a.setPeer(2, b.boundAddress());
         FrameConnectionTest.greet(a, receiving, 1);
         assertThat(logged.list).isEmpty();
+    }
+
+    @Test
+    void aLinkageErrorIsReportedAndNoCallFollowsIt() throws Exception {
+        Error error = new NoSuchMethodError("of another version");
+        AtomicInteger handshakes = new AtomicInteger();
+        ChannelCredentials broken = TlsChannelCredentials.newBuilder()
+                .trustManager((TrustManager) Proxy.newProxyInstance(
+                        TlsTest.class.getClassLoader(),
+                        new Class<?>[] {X509TrustManager.class},
+                        (self, method, values) -> {
+                            if (method.getName().equals("checkServerTrusted")) {
+                                handshakes.incrementAndGet();
+                                throw error;
+                            }
+                            return new X509Certificate[0];
+                        }))
+                .build();
+        BlockingQueue<Throwable> failures = new LinkedBlockingQueue<>();
+        GrpcTransport b = open(2, channel(2), new RecordingInbound(), TransportListener.NONE);
+        GrpcTransport a = open(1, broken, new RecordingInbound(), new TransportListener() {
+            @Override
+            public void failed(Throwable failure) {
+                failures.add(failure);
+            }
+        });
+        for (int i = 0; i < 2; i++) {
+            assertThatThrownBy(() -> a.call(b.boundAddress(), 1, new byte[0], Duration.ofSeconds(60))
+                            .get())
+                    .cause()
+                    .hasMessageContaining("libraries do not work together")
+                    .hasCause(error)
+                    .isInstanceOfSatisfying(
+                            CallException.class, call -> assertThat(call.kind()).isEqualTo(CallException.Kind.REFUSED));
+        }
+        assertThat(handshakes).hasValue(1);
+        assertThat(RecordingInbound.next(failures)).hasCause(error);
     }
 
     @Test

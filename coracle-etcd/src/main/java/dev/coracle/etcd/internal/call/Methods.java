@@ -2,6 +2,7 @@ package dev.coracle.etcd.internal.call;
 
 import dev.coracle.codec.CodecException;
 import dev.coracle.etcd.internal.wire.Parser;
+import dev.coracle.transport.grpc.internal.support.ReadyThresholds;
 import io.grpc.HandlerRegistry;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor.MethodType;
@@ -122,7 +123,7 @@ public final class Methods extends HandlerRegistry {
             if (type != MethodType.UNARY && longQueues.tryAcquire()) {
                 call.whenEnded(longQueues::release);
             } else {
-                grpc.setOnReadyThreshold(SHORT_QUEUE_BYTES);
+                ReadyThresholds.set(grpc, SHORT_QUEUE_BYTES);
             }
             Listener listener = listeners.create(call, intake.loop(), needsLeader);
             open.add(call);

@@ -2,9 +2,11 @@ package dev.coracle.etcd.internal.port;
 
 import dev.coracle.etcd.internal.call.Limits;
 import dev.coracle.etcd.internal.call.Methods;
+import dev.coracle.node.transport.HostPort;
 import dev.coracle.node.transport.Waiting;
 import dev.coracle.transport.grpc.RevocableTrust;
 import dev.coracle.transport.grpc.internal.port.LoggedHosts;
+import dev.coracle.transport.grpc.internal.support.Libraries;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
 import dev.coracle.transport.grpc.internal.tls.TlsFailures;
 import dev.coracle.transport.grpc.internal.tls.TlsGuard;
@@ -62,6 +64,7 @@ public final class ClientPorts {
     private final List<Server> servers = new ArrayList<>();
 
     public ClientPorts(Limits limits) {
+        Libraries.prepare(true);
         this.limits = limits;
         connections = new Semaphore(limits.connections());
         int threads = Math.min(MAX_EVENT_LOOPS, Runtime.getRuntime().availableProcessors() / 2);
@@ -75,7 +78,8 @@ public final class ClientPorts {
 
     /** Listens at a URL, and returns the port. */
     public int listen(URI url, ServerCredentials credentials, Methods methods) throws IOException {
-        InetSocketAddress address = new InetSocketAddress(url.getHost(), url.getPort());
+        HostPort named = ClientUrls.address(url);
+        InetSocketAddress address = new InetSocketAddress(named.host(), named.port());
         if (address.isUnresolved()) {
             throw new IOException(url + ": unknown host");
         }

@@ -4,6 +4,8 @@ import dev.coracle.codec.CodecException;
 import dev.coracle.raft.Bytes;
 import dev.coracle.transport.grpc.CallException;
 import dev.coracle.transport.grpc.internal.dial.Dialer;
+import dev.coracle.transport.grpc.internal.support.CallerThreads;
+import dev.coracle.transport.grpc.internal.support.Libraries;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
 import dev.coracle.transport.grpc.internal.wire.Batch;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
@@ -22,6 +24,7 @@ import io.grpc.Status;
 import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
@@ -137,12 +140,30 @@ public final class CallClient {
 
     public <T> CompletableFuture<T> unary(
             String address, GrpcMethods.Method method, Payload request, Duration timeout, Decoder<T> decoder) {
+        if (threads.linkageFailure() != null) {
+            return CompletableFuture.failedFuture(linkageFailure(false));
+        }
+        SendTracer sent = new SendTracer();
+        try {
+            return CallerThreads.call(() -> start(address, method, request, timeout, decoder, sent));
+        } catch (LinkageError e) {
+            threads.checkLinkage(e);
+            return CompletableFuture.failedFuture(linkageFailure(sent.sent));
+        }
+    }
+
+    private <T> CompletableFuture<T> start(
+            String address,
+            GrpcMethods.Method method,
+            Payload request,
+            Duration timeout,
+            Decoder<T> decoder,
+            SendTracer sent) {
         ManagedChannel channel = dialer.channel(address);
         CallException refusal = admit(address, request.size());
         if (refusal != null) {
             return CompletableFuture.failedFuture(refusal);
         }
-        SendTracer sent = new SendTracer();
         Deadline deadline = Deadline.after(Math.max(1, timeout.toNanos()), TimeUnit.NANOSECONDS);
         ClientCall<Payload, byte[]> call = channel.newCall(
                 method.client, CallOptions.DEFAULT.withDeadline(deadline).withStreamTracerFactory(sent));
@@ -153,6 +174,16 @@ public final class CallClient {
         call.sendMessage(request);
         call.halfClose();
         return pending.future;
+    }
+
+    private CallException linkageFailure(boolean sent) {
+        IllegalStateException explained = Objects.requireNonNull(threads.linkageFailure());
+        CallException failure = new CallException(
+                sent ? CallException.Kind.UNREACHABLE : CallException.Kind.REFUSED,
+                sent,
+                String.valueOf(explained.getMessage()));
+        failure.initCause(explained.getCause());
+        return failure;
     }
 
     private static CallException refused(String address, String text) {
@@ -181,7 +212,7 @@ public final class CallClient {
             public boolean cancel(boolean mayInterruptIfRunning) {
                 boolean cancelled = super.cancel(mayInterruptIfRunning);
                 if (cancelled) {
-                    call.cancel("cancelled by the caller", null);
+                    CallerThreads.run(() -> call.cancel("cancelled by the caller", null));
                 }
                 return cancelled;
             }
@@ -217,9 +248,7 @@ public final class CallClient {
         @Override
         public void onClose(Status status, Metadata trailers) {
             pendingCalls.decrementAndGet();
-            CallException failure = status.isOk()
-                    ? null
-                    : Statuses.toException(status, trailers.containsKey(RequestDispatcher.REFUSED), sent.sent, address);
+            CallException failure = status.isOk() ? null : failure(status, trailers);
             SocketAddress remote = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
             if (status.getCode() == Status.Code.UNAVAILABLE || (failure != null && failure.isOtherCluster())) {
                 // The next call resolves the host name again.
@@ -237,6 +266,12 @@ public final class CallClient {
                 timer.cancel(false);
                 complete();
             });
+        }
+
+        private CallException failure(Status status, Metadata trailers) {
+            return Libraries.linkageErrorIn(status.getCause()) != null
+                    ? linkageFailure(sent.sent)
+                    : Statuses.toException(status, trailers.containsKey(RequestDispatcher.REFUSED), sent.sent, address);
         }
 
         private void expire() {

@@ -7,6 +7,7 @@ import dev.coracle.transport.grpc.internal.frames.FrameTls;
 import dev.coracle.transport.grpc.internal.frames.FramedClientCall;
 import dev.coracle.transport.grpc.internal.frames.SharedSocket;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
+import dev.coracle.transport.grpc.internal.tls.HostCheck;
 import dev.coracle.transport.grpc.internal.tls.TlsGuard;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -17,11 +18,9 @@ import io.grpc.Context;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
-import io.grpc.netty.NettyChannelBuilder;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
-import io.netty.channel.EventLoopGroup;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.ssl.SslHandler;
 import java.net.InetAddress;
@@ -71,8 +70,7 @@ public final class Dialer {
      */
     public static final long KEEP_ALIVE_TIMEOUT_SECONDS = 20;
 
-    private final EventLoopGroup eventLoops;
-    private final Executor control;
+    private final NetworkThreads threads;
     private final ChannelCredentials credentials;
     private final @Nullable FrameTls tls;
     private final int maxFrameBytes;
@@ -93,8 +91,7 @@ public final class Dialer {
         tls = FrameTls.of(credentials);
         this.maxFrameBytes = maxFrameBytes;
         this.maxConnections = maxConnections;
-        eventLoops = threads.eventLoops;
-        control = threads.control;
+        this.threads = threads;
     }
 
     /**
@@ -183,7 +180,7 @@ public final class Dialer {
      */
     public void connect(SocketAddress address, HostPort named, FrameConnection connection) {
         new Bootstrap()
-                .group(eventLoops)
+                .group(threads.eventLoops)
                 .channelFactory(SharedSocket::new)
                 .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
                 .handler(new ChannelInitializer<SharedSocket>() {
@@ -192,6 +189,7 @@ public final class Dialer {
                         if (tls != null) {
                             SslHandler handler = tls.newClientHandler(named);
                             channel.pipeline().addLast(handler, new TlsGuard(handler, tls.revocable, null));
+                            HostCheck.maybeInstall(channel.pipeline(), credentials, named);
                         }
                         channel.pipeline().addLast(connection);
                     }
@@ -211,13 +209,23 @@ public final class Dialer {
     }
 
     private ManagedChannel build(String address) {
-        String uri = HostResolver.target(HostPort.parse(address, "address"), redirected.get(address));
-        ManagedChannel channel = NettyChannelBuilder.forTarget(uri, credentials)
-                .channelFactory(this::newGrpcSocket)
-                .eventLoopGroup(eventLoops)
-                .intercept(ROOT_CONTEXT)
-                .executor(control)
-                .offloadExecutor(control)
+        try {
+            return newChannel(address);
+        } catch (LinkageError e) {
+            threads.checkLinkage(e);
+            throw e;
+        }
+    }
+
+    private ManagedChannel newChannel(String address) {
+        HostPort named = HostPort.parse(address, "address");
+        ManagedChannel channel = HostResolver.channelTo(
+                        named, redirected.getOrDefault(address, named.host()), credentials)
+                .channelFactory(() -> newGrpcSocket(named))
+                .eventLoopGroup(threads.eventLoops)
+                .intercept(ROOT_CONTEXT, new LinkageWatch(threads))
+                .executor(threads.control)
+                .offloadExecutor(threads.control)
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
                 .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
@@ -234,11 +242,12 @@ public final class Dialer {
         return channel;
     }
 
-    private NioSocketChannel newGrpcSocket() {
+    private NioSocketChannel newGrpcSocket(HostPort named) {
         NioSocketChannel socket = new NioSocketChannel();
         if (tls != null) {
             socket.pipeline().addLast(TlsGuard.installer(tls.revocable, null));
         }
+        HostCheck.maybeInstall(socket.pipeline(), credentials, named);
         return socket;
     }
 

@@ -2,14 +2,13 @@ package dev.coracle.transport.grpc.internal.dial;
 
 import dev.coracle.node.transport.HostLookups;
 import dev.coracle.node.transport.HostPort;
+import io.grpc.ChannelCredentials;
 import io.grpc.EquivalentAddressGroup;
 import io.grpc.NameResolver;
-import io.grpc.NameResolverProvider;
-import io.grpc.NameResolverRegistry;
+import io.grpc.netty.NettyChannelBuilder;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
-import java.net.URISyntaxException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +20,6 @@ import org.jspecify.annotations.Nullable;
  * unresolved address instead, so that the attempt fails as it does for any unreachable host.
  */
 final class HostResolver extends NameResolver {
-    /** The URI scheme that selects this resolver. */
     private static final String SCHEME = "coracle";
 
     private final HostPort address;
@@ -34,22 +32,29 @@ final class HostResolver extends NameResolver {
 
     private volatile @Nullable Listener2 listener;
 
-    static {
-        NameResolverRegistry.getDefaultRegistry().register(new Provider());
-    }
-
     private HostResolver(HostPort address, String location) {
         this.address = address;
         this.location = location;
     }
 
-    /** The target of a channel to {@code address}, which is dialled at {@code location} if that is given. */
-    static String target(HostPort address, @Nullable String location) {
-        try {
-            return new URI(SCHEME, "", "/" + address, location).toASCIIString();
-        } catch (URISyntaxException e) {
-            throw new IllegalArgumentException("address " + address + ": " + e.getMessage(), e);
-        }
+    /**
+     * Begins a channel to {@code address}, which is dialled at {@code location}. The resolver is given to the channel alone:
+     * in gRPC's registry, it could become the application's default, and would keep this class loader.
+     */
+    @SuppressWarnings("deprecation") // The registry is the only replacement.
+    static NettyChannelBuilder channelTo(HostPort address, String location, ChannelCredentials credentials) {
+        return NettyChannelBuilder.forTarget(SCHEME + ":///peer", credentials)
+                .nameResolverFactory(new NameResolver.Factory() {
+                    @Override
+                    public NameResolver newNameResolver(URI target, Args args) {
+                        return new HostResolver(address, location);
+                    }
+
+                    @Override
+                    public String getDefaultScheme() {
+                        return SCHEME;
+                    }
+                });
     }
 
     @Override
@@ -88,35 +93,5 @@ final class HostResolver extends NameResolver {
     public void shutdown() {
         listener = null;
         lookup.cancel(false);
-    }
-
-    private static final class Provider extends NameResolverProvider {
-        /** Lower than that of gRPC's resolver, which remains the default for targets without a scheme. */
-        private static final int PRIORITY = 1;
-
-        @Override
-        public @Nullable NameResolver newNameResolver(URI target, Args args) {
-            if (!SCHEME.equals(target.getScheme())) {
-                return null;
-            }
-            HostPort address = HostPort.parse(target.getPath().substring(1), "address");
-            String location = target.getFragment();
-            return new HostResolver(address, location == null ? address.host() : location);
-        }
-
-        @Override
-        public String getDefaultScheme() {
-            return SCHEME;
-        }
-
-        @Override
-        protected boolean isAvailable() {
-            return true;
-        }
-
-        @Override
-        protected int priority() {
-            return PRIORITY;
-        }
     }
 }

@@ -1,6 +1,7 @@
 package dev.coracle.transport.grpc.internal.frames;
 
 import com.google.protobuf.CodedOutputStream;
+import dev.coracle.transport.grpc.internal.support.CallerThreads;
 import dev.coracle.transport.grpc.internal.support.Logs;
 import dev.coracle.transport.grpc.internal.tls.TlsFailures;
 import dev.coracle.transport.grpc.internal.wire.Payload;
@@ -270,6 +271,13 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
      * event loop, which then releases the payload.
      */
     private boolean write(int size, Consumer<ByteBuffer> content, Payload payload) {
+        // Only pooled memory has thread-local caches.
+        return size > MAX_REUSED_BYTES
+                ? CallerThreads.call(() -> writeOrQueue(size, content, payload))
+                : writeOrQueue(size, content, payload);
+    }
+
+    private boolean writeOrQueue(int size, Consumer<ByteBuffer> content, Payload payload) {
         SharedSocket channel = socket;
         if (channel == null) {
             ByteBuffer bytes = ByteBuffer.allocate(size);

@@ -24,6 +24,7 @@ import dev.coracle.transport.grpc.internal.snapshots.SnapshotReceiver;
 import dev.coracle.transport.grpc.internal.snapshots.TransferResources;
 import dev.coracle.transport.grpc.internal.streams.InboundStream;
 import dev.coracle.transport.grpc.internal.streams.InboundStreams;
+import dev.coracle.transport.grpc.internal.support.Libraries;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
 import dev.coracle.transport.grpc.internal.support.Scheduler;
 import dev.coracle.transport.grpc.internal.support.SerialExecutor;
@@ -118,6 +119,9 @@ public final class TransportServer {
         } catch (RuntimeException e) {
             connections.close();
             throw e;
+        } catch (LinkageError e) {
+            connections.close();
+            throw Libraries.explain(e);
         }
     }
 

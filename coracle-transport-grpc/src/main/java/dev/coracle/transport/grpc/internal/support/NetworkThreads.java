@@ -10,6 +10,7 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** The event loops that serve sockets, and the thread pools that process calls. */
 public final class NetworkThreads {
@@ -33,8 +34,24 @@ public final class NetworkThreads {
     /** Fires the deadlines of requests. Its thread starts with the first task. */
     public final Scheduler timer = new Scheduler("coracle-call-timer");
 
+    private volatile Consumer<Throwable> errorListener = error -> {};
+
+    /** Set by the first {@link LinkageError}, and never cleared: the same code would fail again. */
+    private volatile @Nullable IllegalStateException linkageFailure;
+
+    /** The threads of a node. */
     public NetworkThreads(int ioThreads) {
+        this(ioThreads, true);
+    }
+
+    private NetworkThreads(int ioThreads, boolean serving) {
+        Libraries.prepare(serving);
         eventLoops = newEventLoops("coracle-net", ioThreads);
+    }
+
+    /** The threads of a client that opens no port. */
+    public static NetworkThreads ofClient() {
+        return new NetworkThreads(1, false);
     }
 
     /**
@@ -46,8 +63,9 @@ public final class NetworkThreads {
         return new NioEventLoopGroup(threads, DaemonThreads.named(name));
     }
 
-    /** Sets the listener for errors that terminate a pool thread. Must be called before the first request. */
+    /** Sets the listener for linkage failures and errors that terminate a pool thread. Must precede the first request. */
     public void onError(Consumer<Throwable> listener) {
+        errorListener = listener;
         for (ThreadPoolExecutor pool : pools) {
             ThreadFactory threads = pool.getThreadFactory();
             pool.setThreadFactory(task -> {
@@ -56,6 +74,21 @@ public final class NetworkThreads {
                 return thread;
             });
         }
+    }
+
+    /** Records and reports a failure of gRPC, if a {@link LinkageError} has caused it. */
+    public void checkLinkage(@Nullable Throwable failure) {
+        Throwable error = Libraries.linkageErrorIn(failure);
+        if (error != null && linkageFailure == null) {
+            IllegalStateException explained = Libraries.explain(error);
+            linkageFailure = explained;
+            control.execute(() -> errorListener.accept(explained));
+        }
+    }
+
+    /** Why no more calls may be made, or null. */
+    public @Nullable IllegalStateException linkageFailure() {
+        return linkageFailure;
     }
 
     /** Schedules a task that fails a call. It runs at the deadline, or earlier in {@link #close}. */

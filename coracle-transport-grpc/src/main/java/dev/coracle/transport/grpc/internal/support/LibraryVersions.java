@@ -1,0 +1,130 @@
+package dev.coracle.transport.grpc.internal.support;
+
+import java.lang.module.ModuleDescriptor;
+import java.lang.reflect.Field;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The versions of gRPC's and Netty's parts, as far as they can be found.
+ *
+ * @param grpc by artifact
+ * @param netty by artifact
+ */
+record LibraryVersions(Map<String, String> grpc, Map<String, String> netty) {
+    /** The versions in the pom. */
+    static final String GRPC = "1.85.1";
+
+    static final String NETTY = "4.2.17.Final";
+
+    static LibraryVersions find() {
+        Map<String, String> grpc = versionsOf(Map.of(
+                "grpc-api", "io.grpc.Status",
+                "grpc-netty", "io.grpc.netty.NegotiationType",
+                "grpc-util", "io.grpc.util.ForwardingSubchannel"));
+        coreVersion().ifPresent(version -> grpc.put("grpc-core", version));
+        return new LibraryVersions(
+                grpc,
+                versionsOf(Map.of(
+                        "netty-common", "io.netty.util.ReferenceCounted",
+                        "netty-buffer", "io.netty.buffer.ByteBuf",
+                        "netty-transport", "io.netty.channel.Channel",
+                        "netty-handler", "io.netty.handler.ssl.ClientAuth",
+                        "netty-codec-http", "io.netty.handler.codec.http.HttpMethod",
+                        "netty-codec-http2", "io.netty.handler.codec.http2.Http2Error")));
+    }
+
+    private static Map<String, String> versionsOf(Map<String, String> classByArtifact) {
+        Map<String, String> versions = new TreeMap<>();
+        classByArtifact.forEach((artifact, name) -> versionOf(name).ifPresent(found -> versions.put(artifact, found)));
+        return versions;
+    }
+
+    private static Optional<String> versionOf(String className) {
+        try {
+            Class<?> type = Class.forName(className, false, LibraryVersions.class.getClassLoader());
+            if (type.getModule().isNamed()) {
+                return type.getModule().getDescriptor().rawVersion();
+            }
+            // The manifest of a single jar has the application's version.
+            boolean singleJar = Objects.equals(
+                    type.getProtectionDomain().getCodeSource(),
+                    LibraryVersions.class.getProtectionDomain().getCodeSource());
+            return Optional.ofNullable(singleJar ? null : type.getPackage().getImplementationVersion());
+        } catch (ClassNotFoundException | LinkageError e) {
+            return Optional.empty();
+        }
+    }
+
+    /** Only this part has its version in its code. */
+    private static Optional<String> coreVersion() {
+        String className = "io.grpc.internal.GrpcUtil";
+        try {
+            Field field = Class.forName(className).getDeclaredField("IMPLEMENTATION_VERSION");
+            field.setAccessible(true);
+            return Optional.of((String) field.get(null));
+        } catch (ReflectiveOperationException | RuntimeException | LinkageError e) {
+            return versionOf(className);
+        }
+    }
+
+    /** Whether both libraries are known to be the ones that Coracle brings. */
+    boolean areOurs() {
+        return isGrpcOurs() && Set.copyOf(netty.values()).equals(Set.of(NETTY));
+    }
+
+    private boolean isGrpcOurs() {
+        return grpc.containsKey("grpc-netty") && grpc.values().stream().allMatch(GRPC::equals);
+    }
+
+    /** Whether the parts of a library differ. A {@code grpc-netty} without a version counts as the one that Coracle brings. */
+    boolean isMixed() {
+        return isGrpcMixed() || Set.copyOf(netty.values()).size() > 1;
+    }
+
+    private boolean isGrpcMixed() {
+        String transport = grpc.getOrDefault("grpc-netty", GRPC);
+        return !grpc.values().stream().allMatch(transport::equals);
+    }
+
+    /** The text of an error: what failed, with which versions, and what to change in the pom. */
+    String explain(Throwable failure) {
+        String found = Stream.concat(grpc.entrySet().stream(), netty.entrySet().stream())
+                .map(part -> part.getKey() + " " + part.getValue())
+                .collect(Collectors.joining(", "));
+        return "the application's gRPC libraries do not work together: it has " + found + "; Coracle brings gRPC "
+                + GRPC + " with Netty " + NETTY + ". " + remedy() + ". The failure was " + failure;
+    }
+
+    private String remedy() {
+        String grpcBom = isGrpcOurs() ? "" : bom("io.grpc", "grpc-bom", newest(GRPC, grpc));
+        // Any one version of Netty is likely to work once gRPC's parts agree.
+        boolean nettyInDoubt = Set.copyOf(netty.values()).size() > 1
+                || (!isGrpcMixed() && !netty.values().stream().allMatch(NETTY::equals));
+        String boms = grpcBom + (nettyInDoubt ? bom("io.netty", "netty-bom", newest(NETTY, netty)) : "");
+        return boms.isEmpty()
+                ? "Run mvn dependency:tree -Dverbose to find the library that is older than gRPC needs, and declare the"
+                        + " newer version"
+                : "Put " + boms
+                        + " first in the <dependencyManagement> of its pom, and remove the <version> from its own"
+                        + " dependencies on those libraries";
+    }
+
+    private static String newest(String ours, Map<String, String> found) {
+        return Stream.concat(Stream.of(ours), found.values().stream())
+                .filter(version -> version.matches("\\d+(\\.\\w+)+"))
+                .max(Comparator.comparing(ModuleDescriptor.Version::parse))
+                .orElse(ours);
+    }
+
+    private static String bom(String group, String artifact, String version) {
+        return "<dependency><groupId>" + group + "</groupId><artifactId>" + artifact + "</artifactId><version>"
+                + version + "</version><type>pom</type><scope>import</scope></dependency>";
+    }
+}

@@ -1,0 +1,70 @@
+package dev.coracle.transport.grpc.internal.tls;
+
+import dev.coracle.node.transport.CertificateHosts;
+import dev.coracle.node.transport.HostPort;
+import dev.coracle.transport.grpc.RevocableTrust;
+import io.grpc.ChannelCredentials;
+import io.grpc.TlsChannelCredentials;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelPipeline;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.handler.ssl.SslHandshakeCompletionEvent;
+import java.util.List;
+import javax.net.ssl.SSLHandshakeException;
+import javax.net.ssl.TrustManager;
+
+/** Compares the server's certificate with a host name that the JDK does not accept, such as {@code shop_store_1}. */
+public final class HostCheck extends ChannelInboundHandlerAdapter {
+    private final String host;
+
+    private HostCheck(String host) {
+        this.host = host;
+    }
+
+    /** Adds the check to the front of an outgoing connection's pipeline, if the host needs it. */
+    public static void maybeInstall(ChannelPipeline pipeline, ChannelCredentials credentials, HostPort address) {
+        if (!leavesHostsToJdk(credentials) || address.hasStandardHost()) {
+            return;
+        }
+        pipeline.addFirst(new ChannelInboundHandlerAdapter() {
+            @Override
+            public void channelActive(ChannelHandlerContext context) {
+                // gRPC adds its TLS handler now.
+                context.fireChannelActive();
+                ChannelHandlerContext tls = pipeline.context(SslHandler.class);
+                if (tls != null && CertificateHosts.takeOver(((SslHandler) tls.handler()).engine())) {
+                    pipeline.addAfter(tls.name(), null, new HostCheck(address.host()));
+                }
+                pipeline.remove(this);
+            }
+        });
+    }
+
+    /** A trust manager that the application has written may have its own rules for hosts. */
+    private static boolean leavesHostsToJdk(ChannelCredentials credentials) {
+        if (!(credentials instanceof TlsChannelCredentials tls)) {
+            return false;
+        }
+        List<TrustManager> trusted = tls.getTrustManagers();
+        return trusted == null
+                || trusted.get(0) instanceof RevocableTrust
+                || trusted.get(0).getClass().getModule().equals(TrustManager.class.getModule());
+    }
+
+    @Override
+    public void userEventTriggered(ChannelHandlerContext context, Object event) {
+        if (event instanceof SslHandshakeCompletionEvent handshake && handshake.isSuccess()) {
+            ChannelHandlerContext tls = context.pipeline().context(SslHandler.class);
+            try {
+                CertificateHosts.verify(((SslHandler) tls.handler()).engine().getSession(), host);
+            } catch (SSLHandshakeException e) {
+                // Closes the socket below the TLS handler, which would first send what waits in it.
+                var unused = tls.close();
+                context.fireExceptionCaught(e);
+                return;
+            }
+        }
+        context.fireUserEventTriggered(event);
+    }
+}
