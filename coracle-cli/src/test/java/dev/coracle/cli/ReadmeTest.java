@@ -7,9 +7,15 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
@@ -145,6 +151,44 @@ class ReadmeTest {
 
     private static String classPath(Path folder) {
         return folder + System.getProperty("path.separator") + System.getProperty("java.class.path");
+    }
+
+    @Test
+    void theInstallCommandCoversTheBom() throws IOException {
+        Map<String, String> poms = new TreeMap<>();
+        Queue<String> wanted = new ArrayDeque<>();
+        String listed = matches("mvn .* install .* -am -pl (\\S+)", Files.readString(ROOT.resolve("README.md")))
+                .get(0);
+        for (String folder : matches("<module>(.*)</module>", Files.readString(ROOT.resolve("pom.xml")))) {
+            String pom = Files.readString(ROOT.resolve(folder).resolve("pom.xml"));
+            String artifact =
+                    matches("(?m)^  <artifactId>(.*)</artifactId>", pom).get(0);
+            poms.put(artifact, pom);
+            if (List.of(listed.split(",")).contains(folder)) {
+                wanted.add(artifact);
+            }
+        }
+        assertThat(wanted).hasSameSizeAs(listed.split(",")).contains("coracle-bom");
+        String dependency = "<dependency>\\s*<groupId>dev.coracle</groupId>\\s*<artifactId>(.*?)</artifactId>";
+        // Maven does not build what a BOM only manages.
+        wanted.remove("coracle-bom");
+        Set<String> installed = new TreeSet<>();
+        for (String next = wanted.poll(); next != null; next = wanted.poll()) {
+            if (installed.add(next)) {
+                wanted.addAll(matches(dependency, poms.getOrDefault(next, "")));
+            }
+        }
+        assertThat(matches(dependency, poms.getOrDefault("coracle-bom", "")))
+                .isNotEmpty()
+                .isSubsetOf(installed);
+    }
+
+    private static List<String> matches(String regex, String text) {
+        return Pattern.compile(regex)
+                .matcher(text)
+                .results()
+                .map(found -> found.group(1))
+                .toList();
     }
 
     @Test
