@@ -3,6 +3,7 @@ package dev.coracle.transport.grpc.internal.support;
 import dev.coracle.node.transport.DaemonThreads;
 import io.grpc.LoadBalancerProvider;
 import io.grpc.LoadBalancerRegistry;
+import io.netty.util.concurrent.ImmediateEventExecutor;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -60,6 +61,8 @@ public final class Libraries {
             threads.execute(() -> {
                 try {
                     registerBalancer();
+                    // Keeps such a stack, and may otherwise be initialized on a thread of the application.
+                    Objects.requireNonNull(ImmediateEventExecutor.INSTANCE);
                     if (LibraryVersions.find().areOurs()) {
                         outcome.complete(null);
                     } else {
