@@ -17,6 +17,9 @@ public final class Directories {
     /** The directory that some file systems have at their root. */
     public static final String LOST_AND_FOUND = "lost+found";
 
+    /** The file by which a node keeps others out of a directory that is a link or a mount point. */
+    public static final String LOCK = ".coracle-lock";
+
     private static final Logger LOG = LoggerFactory.getLogger(Directories.class);
 
     /** The files of a member that left, or of one that was wiped. */
@@ -25,7 +28,7 @@ public final class Directories {
     private Directories() {}
 
     /**
-     * The sorted names in a directory, without {@link #LOST_AND_FOUND} and what was {@linkplain #setAside set aside} in it.
+     * The sorted names in a directory, without {@link #LOST_AND_FOUND}, {@link #LOCK} and what was {@linkplain #setAside set aside} in it.
      *
      * @return empty if the directory is missing
      * @throws IOException also if it is a link whose target is missing
@@ -35,8 +38,9 @@ public final class Directories {
             return List.of();
         }
         return disk.list(directory).stream()
-                .filter(name ->
-                        !name.equals(LOST_AND_FOUND) && !SET_ASIDE.matcher(name).matches())
+                .filter(name -> !name.equals(LOST_AND_FOUND)
+                        && !name.equals(LOCK)
+                        && !SET_ASIDE.matcher(name).matches())
                 .toList();
     }
 

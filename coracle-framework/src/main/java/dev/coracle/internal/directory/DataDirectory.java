@@ -11,8 +11,11 @@ import dev.coracle.node.DiskFile;
 import dev.coracle.node.StorageException;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -50,6 +53,9 @@ public final class DataDirectory implements AutoCloseable {
     private final Path path;
     private final String logName;
     private final @Nullable DiskFile lock;
+
+    /** The locks in those parts that are links or mount points. Guarded by this. */
+    private final List<DiskFile> partLocks = new ArrayList<>();
 
     /** Written while synchronized. Volatile, because requests read it and must not wait for a hanging disk. */
     private volatile @Nullable ClusterFile file;
@@ -110,7 +116,7 @@ public final class DataDirectory implements AutoCloseable {
         DiskFile lock;
         try {
             disk.createDurably(path);
-            lock = lock(disk, path);
+            lock = lock(disk, path, LOCK);
         } catch (IOException e) {
             throw ClusterFile.ioFailure("use", path, e);
         }
@@ -145,6 +151,33 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
+    /**
+     * Locks the parts that are links or mount points. Two members that shared one would delete each other's files. The log has
+     * a lock of its own.
+     *
+     * @param onDisk whether the member has a machine on disk; otherwise {@code state} may be the user's own
+     */
+    public synchronized void lockParts(boolean onDisk) throws StartException, StorageException {
+        if (disk == null) {
+            return;
+        }
+        // Snapshots and checkpoints may share a directory.
+        Set<@Nullable Object> locked = new HashSet<>();
+        for (String name : onDisk ? List.of(SNAPSHOTS, Checkpoints.NAME, WorkingDirectory.NAME) : List.of(SNAPSHOTS)) {
+            Path part = path.resolve(name);
+            try {
+                Path real = disk.realPath(part);
+                boolean elsewhere =
+                        disk.exists(real) && !(real.startsWith(disk.realPath(path)) && disk.isSameVolume(path, part));
+                if (elsewhere && locked.add(disk.attributes(real).identity())) {
+                    partLocks.add(lock(disk, part, Directories.LOCK));
+                }
+            } catch (IOException e) {
+                throw ClusterFile.ioFailure("use", part, e);
+            }
+        }
+    }
+
     private void readMarkers(Disk storage) throws StorageException {
         try {
             for (String name : storage.list(path)) {
@@ -160,8 +193,8 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    private static DiskFile lock(Disk disk, Path path) throws IOException, StartException {
-        Path file = path.resolve(LOCK);
+    private static DiskFile lock(Disk disk, Path path, String name) throws IOException, StartException {
+        Path file = path.resolve(name);
         DiskFile lock;
         try {
             lock = disk.open(file, disk.exists(file) ? Disk.Mode.WRITE : Disk.Mode.CREATE_NEW);
@@ -411,6 +444,16 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
+    /** Returns whether there is a snapshot. */
+    public boolean holdsSnapshot() throws StorageException {
+        try {
+            return disk != null
+                    && Directories.contents(disk, snapshots()).stream().anyMatch(name -> name.endsWith(".snap"));
+        } catch (IOException e) {
+            throw ClusterFile.ioFailure("list", snapshots(), e);
+        }
+    }
+
     /** Returns whether there is a log of this node's kind. */
     public boolean holdsLog() throws StorageException {
         return holdsFiles(log());
@@ -447,7 +490,12 @@ public final class DataDirectory implements AutoCloseable {
                     if (files.contains(name)) {
                         storage.rename(from, to);
                     } else {
+                        List<Path> targets = linkTargets(storage);
                         Directories.setAside(storage, from, to, suffix);
+                        // Another part may be a link into this one, and has been moved with it.
+                        for (Path target : targets) {
+                            storage.createDurably(target);
+                        }
                     }
                 }
                 storage.syncDirectory(path);
@@ -456,6 +504,18 @@ public final class DataDirectory implements AutoCloseable {
             }
         }
         file = null;
+    }
+
+    /** Where those parts lead that are links. */
+    private List<Path> linkTargets(Disk storage) throws IOException {
+        List<Path> targets = new ArrayList<>();
+        for (String name : List.of(WAL, OTHER_LOG, SNAPSHOTS, Checkpoints.NAME, WorkingDirectory.NAME)) {
+            Path part = path.resolve(name);
+            if (storage.exists(part) && storage.attributes(part).kind() == Disk.Attributes.Kind.OTHER) {
+                targets.add(storage.realPath(part));
+            }
+        }
+        return targets;
     }
 
     /** Finds an unused file name, since some clusters reuse node ids. */
@@ -479,13 +539,15 @@ public final class DataDirectory implements AutoCloseable {
         synchronized (startsLock) {
             starts = null;
         }
-        DiskFile held = lock;
-        if (held != null && lastWriter.isDone()) {
-            close(held);
-        } else if (held != null) {
-            LOG.warn("{} stays locked until the state machine returns, or this process ends", path);
-            var unused = lastWriter.thenRun(() -> close(held));
+        if (lock == null) {
+            return;
         }
+        List<DiskFile> held = new ArrayList<>(partLocks);
+        held.add(lock);
+        if (!lastWriter.isDone()) {
+            LOG.warn("{} stays locked until the state machine returns, or this process ends", path);
+        }
+        var unused = lastWriter.whenComplete((done, failure) -> held.forEach(DataDirectory::close));
     }
 
     private static void close(DiskFile lock) {

@@ -95,6 +95,7 @@ final class DirectorySetup {
             directory.setAside(found.id());
             found = null;
         }
+        directory.lockParts(settings.isOnDisk());
         if (found != null) {
             requireNoContradiction(found);
             VersionFloor.requireAtStart(settings, directory);
@@ -116,6 +117,12 @@ final class DirectorySetup {
             throw new StorageException("there is a log in " + directory.path() + " and no file " + ClusterFile.NAME
                     + " that identifies its owner. Put that file back if it was moved; otherwise give the node an empty"
                     + " directory");
+        }
+        if (directory.holdsSnapshot() && !(settings.mode instanceof Settings.Mode.Join)) {
+            // The new cluster would delete it, and it may be the last copy of the state.
+            throw new StorageException("there is a snapshot in " + directory.snapshots() + " and no file "
+                    + ClusterFile.NAME + " that identifies its owner. Put the rest of the directory back if it was"
+                    + " moved; otherwise move the snapshot elsewhere");
         }
         ClusterFile file = newMember(deadlineNanos);
         directory.setFounder(

@@ -53,7 +53,7 @@ class LinkedPartsTest {
             assertThat(new FileDisk().list(volume(member, part)))
                     .as(part)
                     .contains("lost+found")
-                    .hasSizeGreaterThan(1);
+                    .anyMatch(name -> !name.equals("lost+found") && !name.equals(".coracle-lock"));
         }
     }
 
@@ -99,6 +99,45 @@ class LinkedPartsTest {
         StoppedMember.restore(new ByteArrayInputStream(bytes), restored);
         assertThat(startAndWrite("b", "three")).containsExactly("one", "three");
         assertVolumesAreUsed("b");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"snap", "checkpoints", "state"})
+    void twoMembersCannotShareAPart(String part) throws Exception {
+        link("a");
+        Files.createSymbolicLink(Files.createDirectory(root.resolve("b")).resolve(part), volume("a", part));
+        try (var first = builder("a").start()) {
+            write(first, "one");
+            assertThatThrownBy(builder("b").join(first.raftAddress())::start).hasMessageContainingAll(part, "in use");
+            write(first, "two");
+        }
+        assertThat(startAndWrite("a", "three")).containsExactly("one", "two", "three");
+    }
+
+    @Test
+    void aSnapshotThatHasOutlivedItsDirectoryIsNotFoundedOver() throws Exception {
+        link("a");
+        startAndWrite("a", "one");
+        Files.createSymbolicLink(Files.createDirectory(root.resolve("b")).resolve("snap"), volume("a", "snap"));
+
+        assertThatThrownBy(builder("b")::start).hasMessageContaining("there is a snapshot");
+    }
+
+    @Test
+    void aStateBelowTheCheckpointsSurvivesLeaving() throws Exception {
+        Path volume = Files.createDirectories(root.resolve("volume/state")).getParent();
+        Path data = Files.createDirectory(root.resolve("b"));
+        Files.createSymbolicLink(data.resolve("checkpoints"), volume);
+        Files.createSymbolicLink(data.resolve("state"), volume.resolve("state"));
+        try (var first = builder("a").start()) {
+            try (var second = builder("b").join(first.raftAddress()).start()) {
+                write(second, "one");
+                second.leave().join();
+            }
+            try (var again = builder("b").join(first.raftAddress()).start()) {
+                assertThat(write(again, "two")).containsExactly("one", "two");
+            }
+        }
     }
 
     @Test
