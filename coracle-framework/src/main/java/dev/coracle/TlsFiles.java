@@ -1,15 +1,15 @@
 package dev.coracle;
 
 import dev.coracle.internal.tls.CredentialFiles;
+import dev.coracle.internal.tls.CredentialWatcher;
 import dev.coracle.internal.tls.Credentials;
 import dev.coracle.internal.world.RealClock;
+import dev.coracle.internal.world.RealThreads;
 import io.grpc.ChannelCredentials;
 import io.grpc.ServerCredentials;
 import java.io.IOException;
-import java.lang.ref.WeakReference;
 import java.nio.file.Path;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,12 +24,8 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  */
 public final class TlsFiles {
-    private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(3);
-
-    /** Has the one worker of the process that looks for changes, once there are files. */
-    private static final class Watcher {
-        static final World.Worker WORKER = World.real().threads().worker("coracle-certificates");
-    }
+    /** Looks for changes in all files of the process. */
+    private static final World.Worker WATCHER = RealThreads.sharedWorker("coracle-certificates");
 
     private final CredentialFiles files;
     private final Credentials credentials;
@@ -39,19 +35,7 @@ public final class TlsFiles {
         this.files = files;
         this.anonymous = anonymous;
         credentials = files.load(new RealClock());
-        watch(files, new WeakReference<>(credentials));
-    }
-
-    /** Reloads periodically for as long as the credentials are in use. */
-    private static void watch(CredentialFiles files, WeakReference<Credentials> reference) {
-        Runnable reload = () -> {
-            Credentials used = reference.get();
-            if (used != null) {
-                watch(files, reference);
-                files.poll(used);
-            }
-        };
-        Watcher.WORKER.schedule(reload, PERIOD_NANOS);
+        CredentialWatcher.watch(files, credentials, WATCHER);
     }
 
     /**

@@ -173,7 +173,8 @@ final class ClientSearch {
         }
         boolean misconfigured = failures.values().stream()
                 .allMatch(error -> Calls.isUntrusted(error) || (cluster.id() == 0 && Calls.isOtherCluster(error)));
-        return misconfigured ? Failure.Kind.REFUSED_CONFIG : Failure.Kind.NO_LEADER;
+        boolean unlinked = failures.values().stream().anyMatch(Calls::isLinkageFailure);
+        return misconfigured || unlinked ? Failure.Kind.REFUSED_CONFIG : Failure.Kind.NO_LEADER;
     }
 
     private static boolean isOverloaded(Throwable error) {

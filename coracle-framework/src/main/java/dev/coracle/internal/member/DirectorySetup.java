@@ -402,6 +402,9 @@ final class DirectorySetup {
                         throw invalid;
                     }
                     lastError = Calls.text(e);
+                    if (Calls.isLinkageFailure(e)) {
+                        throw new IllegalStateException(lastError, e.getCause());
+                    }
                 }
                 if (otherKinds.get()
                         == addresses.stream()

@@ -34,6 +34,9 @@ public final class Credentials {
     private List<String> readErrors = List.of();
     private List<String> logged = List.of();
 
+    /** Runs without this object's lock, and may offer keys and authorities. */
+    private volatile Runnable beforeUse = () -> {};
+
     public Credentials(X509ExtendedKeyManager keys, X509ExtendedTrustManager trust, Clock clock) {
         this.keys = keys;
         this.trust = trust;
@@ -41,9 +44,13 @@ public final class Credentials {
         offeredKeys = keys;
     }
 
+    void beforeUse(Runnable action) {
+        beforeUse = action;
+    }
+
     public ServerCredentials server() {
         return TlsServerCredentials.newBuilder()
-                .keyManager(new CurrentKeyManager(this::keys))
+                .keyManager(new CurrentKeyManager(this::useKeys))
                 .trustManager(new CurrentTrustManager(this, false))
                 .clientAuth(TlsServerCredentials.ClientAuth.REQUIRE)
                 .build();
@@ -52,7 +59,7 @@ public final class Credentials {
     /** Credentials for outgoing connections. With {@code roles}, they refuse servers that a member or client has signed. */
     public ChannelCredentials channel(boolean roles) {
         return TlsChannelCredentials.newBuilder()
-                .keyManager(new CurrentKeyManager(this::keys))
+                .keyManager(new CurrentKeyManager(this::useKeys))
                 .trustManager(new CurrentTrustManager(this, roles))
                 .build();
     }
@@ -80,6 +87,11 @@ public final class Credentials {
         return certificates.stream().map(Chains::end).allMatch(now()::isAfter);
     }
 
+    private X509ExtendedKeyManager useKeys() {
+        beforeUse.run();
+        return keys();
+    }
+
     synchronized X509ExtendedKeyManager keys() {
         if (!keys.equals(offeredKeys)
                 && (invalidDates(offeredKeys).isEmpty() || invalidDates(keys).isPresent())) {
@@ -105,6 +117,7 @@ public final class Credentials {
     }
 
     X509ExtendedTrustManager trust() {
+        beforeUse.run();
         return trust;
     }
 
@@ -113,6 +126,7 @@ public final class Credentials {
     }
 
     long withdrawals() {
+        beforeUse.run();
         return withdrawals.get();
     }
 

@@ -1,6 +1,5 @@
 package dev.coracle.internal.tls;
 
-import io.grpc.util.AdvancedTlsX509KeyManager;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.InvalidKeyException;
@@ -73,9 +72,7 @@ final class KeyPairs {
         // Certificates outside the path are sent too: a peer may trust a cross-signed one.
         Set<X509Certificate> chain = new LinkedHashSet<>(Chains.path(certificate, certificates, List.of()));
         chain.addAll(certificates);
-        AdvancedTlsX509KeyManager manager = new AdvancedTlsX509KeyManager();
-        manager.updateIdentityCredentials(chain.toArray(X509Certificate[]::new), key);
-        return manager;
+        return new SingleKeyManager(chain.toArray(X509Certificate[]::new), key);
     }
 
     private static boolean isSupported(ECPublicKey key) {

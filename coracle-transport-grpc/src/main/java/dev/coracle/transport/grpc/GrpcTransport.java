@@ -25,6 +25,7 @@ import dev.coracle.transport.grpc.internal.snapshots.TransferResources;
 import dev.coracle.transport.grpc.internal.streams.InboundStreams;
 import dev.coracle.transport.grpc.internal.streams.PeerLink;
 import dev.coracle.transport.grpc.internal.streams.StreamLink;
+import dev.coracle.transport.grpc.internal.support.CallerThreads;
 import dev.coracle.transport.grpc.internal.support.Logs;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
 import dev.coracle.transport.grpc.internal.support.Scheduler;
@@ -128,9 +129,10 @@ public final class GrpcTransport implements Transport {
      * Opens the port.
      *
      * @throws IOException if the address cannot be bound
+     * @throws IllegalStateException if the application's gRPC libraries do not work together
      */
     public static GrpcTransport bind(GrpcTransportConfig config) throws IOException {
-        return new GrpcTransport(config.settings);
+        return CallerThreads.open(() -> new GrpcTransport(config.settings));
     }
 
     /**
@@ -238,7 +240,7 @@ public final class GrpcTransport implements Transport {
             return;
         }
         addresses.put(id, address);
-        links.computeIfAbsent(id, this::newLink).setAddress(address);
+        CallerThreads.run(() -> links.computeIfAbsent(id, this::newLink).setAddress(address));
     }
 
     private PeerLink newLink(long id) {
@@ -272,6 +274,10 @@ public final class GrpcTransport implements Transport {
             }
             closed = true;
         }
+        CallerThreads.run(this::shutDown);
+    }
+
+    private void shutDown() {
         inbox.close();
         server.shutdown();
         links.values().forEach(PeerLink::close);

@@ -78,7 +78,7 @@ public final class InboundStream {
         this.call = call;
         batchCodec = new Batch.Format(config.messageCodec(), config.maxFrameMessages);
         serial = SerialContexts.create(
-                config.id,
+                config,
                 "a peer's stream",
                 () -> end(Status.INTERNAL.withDescription("the node failed to process the stream")));
     }

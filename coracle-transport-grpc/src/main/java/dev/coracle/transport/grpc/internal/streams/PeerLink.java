@@ -85,7 +85,7 @@ public abstract class PeerLink {
         this.peer = peer;
         messageCodec = config.messageCodec();
         backlog = new Backlog(config.maxQueueMessages, config.maxQueueBytes);
-        serial = SerialContexts.create(config.id, "the link to " + Logs.node(peer), this::restart);
+        serial = SerialContexts.create(config, "the link to " + Logs.node(peer), this::restart);
         backoff = new Backoff(config::nextRandom);
         maxMessageBytes = config.maxFrameBytes - Batch.OVERHEAD_BYTES;
     }

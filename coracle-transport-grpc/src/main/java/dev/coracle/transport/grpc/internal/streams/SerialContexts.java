@@ -1,5 +1,7 @@
 package dev.coracle.transport.grpc.internal.streams;
 
+import dev.coracle.transport.grpc.internal.local.GrpcSettings;
+import dev.coracle.transport.grpc.internal.support.Libraries;
 import dev.coracle.transport.grpc.internal.support.Logs;
 import io.grpc.SynchronizationContext;
 import org.slf4j.Logger;
@@ -16,10 +18,15 @@ final class SerialContexts {
      *
      * @param onFailure recovers after a task has thrown, which happens only through a bug or a faulty callback
      */
-    static SynchronizationContext create(long node, String subject, Runnable onFailure) {
+    static SynchronizationContext create(GrpcSettings config, String subject, Runnable onFailure) {
+        long node = config.id;
         return new SynchronizationContext((thread, failure) -> {
             LOG.error("node {}: {} failed", Long.toUnsignedString(node), subject, failure);
             try {
+                if (failure instanceof LinkageError) {
+                    // Trying again would fail in the same way, so the node's owner stops it.
+                    config.listener.failed(Libraries.explain(failure));
+                }
                 onFailure.run();
             } catch (RuntimeException e) {
                 // An exception from this handler would stop the context from ever running another task.

@@ -13,6 +13,7 @@ import dev.coracle.transport.grpc.internal.local.GrpcSettings;
 import dev.coracle.transport.grpc.internal.local.Inbox;
 import dev.coracle.transport.grpc.internal.local.LocalIdentity;
 import dev.coracle.transport.grpc.internal.support.Logs;
+import dev.coracle.transport.grpc.internal.support.ReadyThresholds;
 import dev.coracle.transport.grpc.internal.support.Scheduler;
 import dev.coracle.transport.grpc.internal.support.Watchdog;
 import dev.coracle.transport.grpc.internal.wire.Batch;
@@ -110,7 +111,7 @@ public final class StreamLink extends PeerLink {
         }
         ClientCall<Payload, byte[]> call = channel.newCall(
                 GrpcMethods.MESSAGES.client,
-                CallOptions.DEFAULT.withExecutor(Runnable::run).withOnReadyThreshold(READY_BYTES));
+                ReadyThresholds.with(CallOptions.DEFAULT.withExecutor(Runnable::run), READY_BYTES));
         begin(new Attempt(target, channel, call, null, null));
     }
 

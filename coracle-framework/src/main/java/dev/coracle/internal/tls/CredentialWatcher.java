@@ -1,0 +1,66 @@
+package dev.coracle.internal.tls;
+
+import dev.coracle.World;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Polls the files of credentials for as long as these are in use, which members and open connections show every second.
+ * Unused credentials have no task in the worker, where it would keep their class loader. Their next use reads the files.
+ */
+public final class CredentialWatcher {
+    private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+    private final CredentialFiles files;
+    private final Credentials credentials;
+    private final World.Worker worker;
+
+    /** Whether the credentials were used since the last poll. */
+    private volatile boolean used = true;
+
+    /** Whether a poll is scheduled. */
+    private volatile boolean polling = true;
+
+    private CredentialWatcher(CredentialFiles files, Credentials credentials, World.Worker worker) {
+        this.files = files;
+        this.credentials = credentials;
+        this.worker = worker;
+    }
+
+    public static void watch(CredentialFiles files, Credentials credentials, World.Worker worker) {
+        CredentialWatcher watcher = new CredentialWatcher(files, credentials, worker);
+        credentials.beforeUse(watcher::beforeUse);
+        worker.schedule(watcher::poll, PERIOD_NANOS);
+    }
+
+    private void beforeUse() {
+        if (!used) {
+            used = true;
+        }
+        if (!polling) {
+            resume();
+        }
+    }
+
+    /** Other users wait for the reload, so that none relies on an authority that was removed long ago. */
+    private synchronized void resume() {
+        if (!polling) {
+            files.reload(credentials);
+            worker.schedule(this::poll, PERIOD_NANOS);
+            polling = true;
+        }
+    }
+
+    private void poll() {
+        if (used) {
+            used = false;
+            worker.schedule(this::poll, PERIOD_NANOS);
+            files.poll(credentials);
+        } else {
+            pause();
+        }
+    }
+
+    private synchronized void pause() {
+        polling = false;
+    }
+}

@@ -1,0 +1,49 @@
+package dev.coracle.internal.tls;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.coracle.TlsFixtures;
+import dev.coracle.World;
+import dev.coracle.internal.world.RealClock;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class CredentialWatcherTest {
+    private final Queue<Runnable> polls = new ArrayDeque<>();
+
+    private final World.Worker worker = new World.Worker() {
+        @Override
+        public void execute(Runnable task) {
+            polls.add(task);
+        }
+
+        @Override
+        public void schedule(Runnable task, long delayNanos) {
+            polls.add(task);
+        }
+
+        @Override
+        public void close() {}
+    };
+
+    @Test
+    void unusedCredentialsAreNotPolledAndTheirNextUseReadsTheFiles(@TempDir Path folder) throws Exception {
+        Path authorities = TlsFixtures.write(folder.resolve("authorities"), "authority");
+        CredentialFiles files = new CredentialFiles(null, null, authorities, null, "");
+        Credentials credentials = files.load(new RealClock());
+        CredentialWatcher.watch(files, credentials, worker);
+        for (int i = 0; i < 5; i++) {
+            assertThat(credentials.withdrawals()).isZero();
+            polls.remove().run();
+        }
+        polls.remove().run();
+        assertThat(polls).isEmpty();
+
+        TlsFixtures.write(authorities, "foreign");
+        assertThat(credentials.withdrawals()).isOne();
+        assertThat(polls).hasSize(1);
+    }
+}
