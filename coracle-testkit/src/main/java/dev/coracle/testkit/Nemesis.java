@@ -518,7 +518,7 @@ final class Nemesis {
     private void giveAddressAway(int host, long founder) {
         String address = cluster.address(host);
         move(host);
-        if (founder == OtherClusters.STRANGER && chance.nextBoolean()) {
+        if (founder == OtherClusters.STRANGER && otherClusters.mayStartOtherKind() && chance.nextBoolean()) {
             otherClusters.startOtherKind(address);
         } else {
             otherClusters.start(founder, address);

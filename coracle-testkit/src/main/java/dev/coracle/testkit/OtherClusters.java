@@ -30,6 +30,7 @@ final class OtherClusters {
     private final SimulatedCluster<?, ?> cluster;
     private final ClusterKind kind;
     private final Runnable beforeReuse;
+    private boolean hasOtherKind;
 
     /**
      * @param kind what the simulated cluster runs
@@ -55,9 +56,15 @@ final class OtherClusters {
         new Founder(id, host, kind).supervise(LOOKS);
     }
 
+    /** False if there has been one, since the visitors of a second one might rightly be served by the first. */
+    boolean mayStartOtherKind() {
+        return !hasOtherKind;
+    }
+
     /** Starts a founder of the other kind. It first tries to join the simulated cluster, and clients mix the two up. */
     void startOtherKind(String address) {
         beforeReuse.run();
+        hasOtherKind = true;
         ClusterKind other = kind.equals(ClusterKind.STORE) ? ClusterKind.APPLICATION : ClusterKind.STORE;
         new Founder(STRANGER, cluster.addOutsider(address), other).supervise(LOOKS);
         SimProcess visitor = cluster.bootClient();

@@ -26,6 +26,9 @@ import java.util.function.Supplier;
  * disappear. Some clusters are then replaced by an older state, once or twice, while the users go on.
  */
 final class StoreRun implements SeedRun {
+    /** Covers the elections since a cluster began, each of which counts as a millisecond. */
+    private static final long CALENDAR_MARGIN_MILLIS = 1_000;
+
     private static final Duration FAULTY_TIME = Duration.ofSeconds(3);
 
     /** From about as long as an election takes to longer than most faults last. */
@@ -52,6 +55,9 @@ final class StoreRun implements SeedRun {
     private final HolderFaults holderFaults;
     private Set<String> callsDuringFaults = Set.of();
     private int operations;
+
+    /** The latest time at which a cluster was founded or restored, by the calendar of its first host. */
+    private long beginningMillis;
 
     StoreRun(long seed, Options options) {
         this.seed = seed;
@@ -88,6 +94,7 @@ final class StoreRun implements SeedRun {
         Set<Fault> faults = EnumSet.noneOf(Fault.class);
         faults.addAll(options.faults());
         faults.removeAll(OF_APPLICATIONS);
+        beginningMillis = cluster.host(0).clock().timeMillis();
         RemoteClient<ClusterClient> console = stage.openConsole();
         OtherClusters others = new OtherClusters(cluster, ClusterKind.STORE, () -> {
             processes.killUnanswered();
@@ -217,10 +224,16 @@ final class StoreRun implements SeedRun {
             processes.replaceConnected(operator.members());
             cluster.run(Duration.ofMillis(400));
         });
-        users.onNewCluster(cluster.host(first).clock().timeMillis());
+        long calendarMillis = cluster.host(first).clock().timeMillis();
+        users.onNewCluster(calendarMillis);
         Stage.require(
                 Invariant.RECOVERY, cluster.runUntil(users::hasBegun, Simulation.CALM), "the new store does not start");
         cluster.run(ttl);
+        if (calendarMillis < beginningMillis + CALENDAR_MARGIN_MILLIS) {
+            // To its clients, the new cluster looks older than theirs.
+            processes.connected().forEach(processes::kill);
+        }
+        beginningMillis = Math.max(beginningMillis, calendarMillis);
         processes.replaceConnected(operator.members());
         cluster.run(ttl.multipliedBy(2));
     }

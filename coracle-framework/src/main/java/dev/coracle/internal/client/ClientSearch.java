@@ -158,8 +158,11 @@ final class ClientSearch {
             if (error == null) {
                 result.complete(reply);
             } else {
+                // It may say why the other cluster was not followed.
+                Throwable reason =
+                        Calls.isOtherCluster(error) && Calls.isOtherCluster(mostTelling) ? error : mostTelling;
                 result.completeExceptionally(
-                        new NoReplyException(failureKind(), mostTelling, List.copyOf(failures.values())));
+                        new NoReplyException(failureKind(), reason, List.copyOf(failures.values())));
             }
         });
     }

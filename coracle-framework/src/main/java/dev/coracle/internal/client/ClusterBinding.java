@@ -75,7 +75,7 @@ public final class ClusterBinding {
     private String name;
     private long replyCount;
 
-    /** The highest term that a member of the cluster has reported. */
+    /** The first term in which the cluster was seen with a leader, which is the closest to the cluster's beginning. */
     private long term;
 
     /** @param name the name that the cluster must have, or empty for any */
@@ -198,7 +198,9 @@ public final class ClusterBinding {
             return false;
         }
         replyCount++;
-        term = Math.max(term, list.term());
+        if (term == 0 && reply.knowsLeader()) {
+            term = list.term();
+        }
         if (!list.isFromOlderMember()) {
             wrapsResults = list.wrapsResults();
         }
@@ -231,6 +233,12 @@ public final class ClusterBinding {
                                 .thenComposeAsync(
                                         list -> {
                                             if (id == old && replyCount == repliesBefore && isSuccessor(found, list)) {
+                                                if (left.contains(found.id()) || isOlder(list.term())) {
+                                                    throw new CompletionException(
+                                                            CallException.otherCluster(
+                                                                    address
+                                                                            + ": a restored cluster listens there that is older than this client's. If it is the right one, open a new client"));
+                                                }
                                                 follow(found, address);
                                             }
                                             return askBound(address);
@@ -243,9 +251,7 @@ public final class ClusterBinding {
                 && ClusterIds.isRestored(found.id())
                 && !name.isEmpty()
                 && name.equals(found.name())
-                && !list.leaderAddress().isEmpty()
-                && !left.contains(found.id())
-                && !isOlder(list.term());
+                && !list.leaderAddress().isEmpty();
     }
 
     /** Whether a restored cluster is older than this client's. Its terms count up from the time of its restore. */

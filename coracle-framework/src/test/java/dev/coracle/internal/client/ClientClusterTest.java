@@ -264,7 +264,7 @@ class ClientClusterTest {
                     .awaitLeader()
                     .join();
 
-            assertThatThrownBy(operator.members()::join).hasCauseInstanceOf(IOException.class);
+            assertThatThrownBy(operator.members()::join).hasMessageContaining("older than this client's");
         }
     }
 
