@@ -1,12 +1,15 @@
 package dev.coracle.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
+import dev.coracle.ClusterKind;
 import dev.coracle.Codec;
 import dev.coracle.Proposer;
 import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
 import dev.coracle.RaftClient;
+import dev.coracle.RaftException;
 import dev.coracle.RaftListener;
 import dev.coracle.StateMachine;
 import dev.coracle.StopReason;
@@ -119,6 +122,19 @@ class RaftAutoConfigurationTest {
     }
 
     @Test
+    void aNamedApplicationRefusesTheClientsOfAnother() {
+        member.withPropertyValues("coracle.application-name=shop").run(context -> {
+            try (var client = RaftClient.builder(Codec.int64(), Codec.int64())
+                    .kind(ClusterKind.application("billing"))
+                    .addresses(context.getBean(Raft.class).raftAddress())
+                    .open()) {
+                assertThat(RaftException.of(catchThrowable(client.propose(1L)::join)))
+                        .hasMessageContainingAll("shop", "billing");
+            }
+        });
+    }
+
+    @Test
     void aMemberStartsThoughBeansAreLazy() {
         member.withInitializer(context ->
                         context.addBeanFactoryPostProcessor(new LazyInitializationBeanFactoryPostProcessor()))
@@ -172,6 +188,8 @@ class RaftAutoConfigurationTest {
     void everyOtherOptionOfTheBuilderHasAProperty() {
         Set<String> byOtherMeans = Set.of(
                 "settingNames",
+                // By the property applicationName.
+                "kind",
                 "logStore",
                 "formatter",
                 "snapshotFormatter",
