@@ -166,8 +166,8 @@ public final class OperatorCalls {
     <T> CompletableFuture<T> atAnyMember(Function<MembersReply, CompletableFuture<T>> work) {
         return run(
                 SNAPSHOT_TIMEOUT,
-                () -> find().thenCompose(this::requireNoHangingPin)
-                        .thenCompose(this::preferFirstAddress)
+                () -> find().thenCompose(found -> preferFirstAddress(found)
+                                .thenCombine(requireNoHangingPin(found), (first, any) -> first))
                         .thenCompose(found -> {
                             List<String> order = cluster.addresses();
                             order.sort(Comparator.comparing(cluster::hasPendingCall));

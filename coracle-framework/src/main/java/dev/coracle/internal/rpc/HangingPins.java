@@ -19,8 +19,8 @@ public final class HangingPins {
     /** The patience is divided among so many pauses. */
     private static final int PAUSES = 20;
 
-    /** A silent member delays the first look by so many. */
-    private static final int PAUSES_A_CALL = 4;
+    /** A silent member delays the search by this long at most. */
+    private static final long MAX_CALL_NANOS = Duration.ofMillis(700).toNanos();
 
     private final Caller caller;
     private final long clusterId;
@@ -34,7 +34,7 @@ public final class HangingPins {
         this.clusterId = clusterId;
         this.scheduler = scheduler;
         this.pauseNanos = Math.max(1, Math.min(patienceNanos, MAX_PATIENCE_NANOS) / PAUSES);
-        this.callTimeout = Duration.ofNanos(PAUSES_A_CALL * pauseNanos);
+        this.callTimeout = Duration.ofNanos(Math.min(4 * pauseNanos, MAX_CALL_NANOS));
     }
 
     /** The advice for an operator whose call has found such a member. */

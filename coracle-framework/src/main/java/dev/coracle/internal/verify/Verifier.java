@@ -100,9 +100,16 @@ public final class Verifier {
         Member member = candidates.get(0);
         Runnable tryOthers = () -> tryPin(candidates.subList(1, candidates.size()), next, onSilence);
         long startNanos = Math.max(1, patienceNanos / 8);
-        var unused = Calls.members(caller, clusterId, member.address(), Duration.ofNanos(startNanos))
-                .whenComplete((list, unreachable) -> {
-                    if (unreachable != null) {
+        byte[] probe = Calls.awaitAppliedRequest(0, startNanos);
+        var unused = Calls.send(
+                        caller,
+                        clusterId,
+                        member.address(),
+                        CallKind.AWAIT_APPLIED,
+                        probe,
+                        Duration.ofNanos(startNanos))
+                .whenComplete((responds, stuck) -> {
+                    if (stuck != null) {
                         tryOthers.run();
                         return;
                     }
@@ -115,7 +122,8 @@ public final class Verifier {
                                     next.run();
                                 } else if (Calls.failure(error, member.id()).certainty() == Failure.Certainty.UNKNOWN) {
                                     onSilence.accept(Ids.nameOf(member.id())
-                                            + " was the first to pin its state, and has not returned; other members might hang too: "
+                                            + " was the first to pin its state, and has not returned; "
+                                            + "other members might hang too: "
                                             + Calls.text(error));
                                 } else {
                                     tryOthers.run();
