@@ -48,6 +48,9 @@ public final class ClientRoute extends Route {
     /** The id of the cluster that may have applied an attempt. No other cluster knows its outcome. */
     private final Map<Attempt<?>, Long> unknownOutcomes = Collections.synchronizedMap(new WeakHashMap<>());
 
+    /** The first leader that a query was sent to without any reply. */
+    private final Map<Attempt<?>, Long> lostAt = Collections.synchronizedMap(new WeakHashMap<>());
+
     private volatile boolean closed;
     private volatile @Nullable ClientTarget target;
 
@@ -160,6 +163,12 @@ public final class ClientRoute extends Route {
         if (attempt.task().isIdempotent() && !attempt.task().isReadOnly()) {
             unknownOutcomes.put(attempt, clusterId);
         }
+    }
+
+    /** Records that a leader has left a query without a reply, and returns whether another one has done so before. */
+    boolean recordLoss(Attempt<?> query, long leader) {
+        Long first = lostAt.putIfAbsent(query, leader);
+        return first != null && first != leader;
     }
 
     boolean hasOtherLeaderThan(ClientTarget old) {

@@ -160,8 +160,11 @@ final class ClientTarget {
             } else {
                 Failure failure = Calls.leaderFailure(error, leader);
                 recordFailure(attempt, failure);
-                attempt.failed(
-                        failure.kind() == Failure.Kind.UNKNOWN && isSlowQuery(call) ? lostWithMember() : failure);
+                if (failure.kind() == Failure.Kind.UNKNOWN) {
+                    onLost(call, failure);
+                } else {
+                    attempt.failed(failure);
+                }
             }
         });
     }
@@ -188,14 +191,38 @@ final class ClientTarget {
     }
 
     private void fail(Call call, Failure failure) {
-        if (pending.remove(call.attempt.number(), call)) {
-            call.abandoned = true;
-            CompletableFuture<byte[]> sent = call.sent;
-            if (sent != null) {
-                sent.cancel(false);
-            }
-            recordFailure(call.attempt, failure);
+        if (abandon(call, failure)) {
             call.attempt.failed(failure);
+        }
+    }
+
+    /** Returns false if the call has ended already. Otherwise the caller reports the outcome to its attempt. */
+    private boolean abandon(Call call, Failure failure) {
+        if (!pending.remove(call.attempt.number(), call)) {
+            return false;
+        }
+        call.abandoned = true;
+        CompletableFuture<byte[]> sent = call.sent;
+        if (sent != null) {
+            sent.cancel(false);
+        }
+        recordFailure(call.attempt, failure);
+        return true;
+    }
+
+    /** Ends a call whose member has gone or fallen silent. A query that ends its process at once is never named as slow. */
+    private void onLost(Call call, Failure failure) {
+        Attempt<?> attempt = call.attempt;
+        if (isSlowQuery(call)) {
+            attempt.failed(QueryTask.notRepeated("was keeping " + found.address() + " busy when that member failed"));
+        } else if (attempt.task() instanceof QueryTask<?>
+                && route.recordLoss(attempt, found.list().leader())) {
+            attempt.giveUp(new Failure(
+                    failure.kind(),
+                    failure.leader(),
+                    "two leaders have failed while they had the query, which may be the cause: " + failure.text()));
+        } else {
+            attempt.failed(failure);
         }
     }
 
@@ -267,23 +294,19 @@ final class ClientTarget {
         for (Call call : oldestFirst()) {
             boolean retryDue = replaced || silentNanos >= call.retryAfterNanos;
             boolean mayStillBegin = mayBeginQueries && !silent && call.attempt.task() instanceof QueryTask<?>;
-            if (isSlowQuery(call)) {
-                if (replaced && silent) {
-                    fail(call, lostWithMember());
+            boolean ends = isSlowQuery(call)
+                    ? replaced && silent
+                    : retryDue && call.attempt.task().isIdempotent() && !mayStillBegin;
+            if (ends) {
+                Failure failure = new Failure(
+                        Failure.Kind.TIMED_OUT, found.list().leader(), found.address() + ": no answer in time");
+                if (!silent) {
+                    fail(call, failure);
+                } else if (abandon(call, failure)) {
+                    onLost(call, failure);
                 }
-            } else if (retryDue && call.attempt.task().isIdempotent() && !mayStillBegin) {
-                fail(
-                        call,
-                        new Failure(
-                                Failure.Kind.TIMED_OUT,
-                                found.list().leader(),
-                                found.address() + ": no answer in time"));
             }
         }
-    }
-
-    private Failure lostWithMember() {
-        return QueryTask.notRepeated("was keeping " + found.address() + " busy when that member failed");
     }
 
     private boolean isSlowQuery(Call call) {

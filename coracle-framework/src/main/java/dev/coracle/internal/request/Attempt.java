@@ -177,6 +177,11 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
         route.park(this, redirected ? 0 : delayNanos);
     }
 
+    /** Like {@link #failed}, but without a further try. */
+    public void giveUp(Failure failure) {
+        end(failure, false);
+    }
+
     private boolean mayRetry(Failure failure) {
         return switch (failure.kind()) {
             case NOT_LEADER, NO_LEADER, TRANSFERRING, CHANGE_PENDING, LOST -> true;

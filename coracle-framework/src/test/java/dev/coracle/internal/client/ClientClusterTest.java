@@ -34,6 +34,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -265,6 +266,29 @@ class ClientClusterTest {
                     .join();
 
             assertThatThrownBy(operator.members()::join).hasMessageContaining("older than this client's");
+        }
+    }
+
+    @Test
+    void aQueryThatTwoLeadersHaveLostIsNotSentToAThird() throws Exception {
+        Raft<String, Long, Journal> second = cluster.start("second", builder -> builder.join(address));
+        Cluster.handOver(first, first.id());
+        AtomicInteger arrivals = new AtomicInteger();
+        CompletableFuture<byte[]> lost =
+                CompletableFuture.failedFuture(new CallException(CallException.Kind.UNREACHABLE, true, "lost"));
+        World world = answering((kind, answer) -> {
+            // The journal refuses queries, which shows that a leader has run one.
+            if (kind != CallKind.QUERY || !new String(answer, StandardCharsets.ISO_8859_1).contains("not support")) {
+                return CompletableFuture.completedFuture(answer);
+            }
+            return arrivals.incrementAndGet() > 1
+                    ? lost
+                    : CompletableFuture.runAsync(() -> Cluster.handOver(first, second.id()))
+                            .thenCompose(done -> lost);
+        });
+        try (RaftClient<String, Long> client = client().open(world)) {
+            assertThat(RaftException.of(catchThrowable(client.query("fatal")::join)))
+                    .hasMessageContaining("two leaders have failed");
         }
     }
 
