@@ -10,6 +10,7 @@ module dev.coracle.node {
     exports dev.coracle.node;
     exports dev.coracle.node.transport to
             dev.coracle,
+            dev.coracle.cli,
             dev.coracle.etcd,
             dev.coracle.examples,
             dev.coracle.transport.grpc,
