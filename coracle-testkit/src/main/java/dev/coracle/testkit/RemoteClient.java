@@ -1,6 +1,12 @@
 package dev.coracle.testkit;
 
+import dev.coracle.ClusterClient;
+import dev.coracle.Member;
+import dev.coracle.MemberReport;
+import dev.coracle.RaftClient;
+import dev.coracle.Verification;
 import dev.coracle.World;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
@@ -44,13 +50,25 @@ final class RemoteClient<T> {
             if (!asked.equals(client)) {
                 return;
             }
-            answered |= failure == null;
+            answered |= failure == null && !(asked instanceof ClusterClient && mayBeWithoutLeader(result));
             failures = failure == null ? 0 : failures + 1;
             if (failures == MOST_FAILURES) {
                 discard();
             }
         });
         return call;
+    }
+
+    /** An operator can look at a cluster without a leader, which does not bind the client. */
+    private static boolean mayBeWithoutLeader(@Nullable Object result) {
+        if (result instanceof List<?> list) {
+            return list.stream()
+                    .map(each -> each instanceof MemberReport report ? report.member() : each)
+                    .noneMatch(each -> each instanceof Member member && member.role() == Member.Role.LEADER);
+        }
+        return result instanceof Long
+                || (result instanceof Verification verification
+                        && verification.digests().isEmpty());
     }
 
     /** An address passes to another cluster of the same name. A client without a first answer could not tell the two apart. */
