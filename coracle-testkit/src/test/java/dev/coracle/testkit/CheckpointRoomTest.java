@@ -9,6 +9,7 @@ import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Assertions;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -23,14 +24,8 @@ class CheckpointRoomTest {
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
     void itCatchesUpAndKeepsOneCheckpoint(int seed) {
-        try (SimulatedCluster<String, String> cluster = new SimulatedCluster<>(
-                seed, RegisterMachine::new, Codec.utf8(), Codec.utf8(), builder -> builder.catchUpEntries(0))) {
-            DiskMachines machines = new DiskMachines(cluster, new SplittableRandom(1));
-            assertThat(machines.comesFromHeap()).isFalse();
-            cluster.setDiskMachines(machines);
-            IntStream.range(0, 3).forEach(host -> cluster.addHost());
-            IntStream.range(0, 3).forEach(host -> cluster.startFirst(host, 3));
-            until(cluster, () -> cluster.leader() >= 0);
+        try (SimulatedCluster<String, String> cluster = newCluster(seed)) {
+            DiskMachines machines = start(cluster);
             int leader = cluster.leader();
             int successor = (leader + 1) % 3;
             int behind = (leader + 2) % 3;
@@ -55,6 +50,43 @@ class CheckpointRoomTest {
             SimDisk disk = cluster.host(behind).disk();
             until(cluster, () -> disk.durableNames(SimulatedCluster.SNAPSHOTS).size() == 1);
         }
+    }
+
+    @Test
+    void aCopyOfAStateThatHasShrunkIsReplacedToMakeRoom() {
+        try (SimulatedCluster<String, String> cluster = newCluster(1)) {
+            DiskMachines machines = start(cluster);
+            int leader = cluster.leader();
+            int behind = (leader + 1) % 3;
+            cluster.host(behind).disk().setHardLinks(false);
+            cluster.member(leader).propose("put filler " + "x".repeat(60_000)).join();
+            cluster.member(behind).snapshot().join();
+            // Compactions drop the large value, but not from the copy.
+            write(cluster, 400);
+            cluster.isolate(behind);
+            write(cluster, 200);
+            cluster.member(leader).snapshot().join();
+
+            cluster.host(behind).reception().limitRoom(Assertions::fail);
+            cluster.mend();
+
+            until(cluster, () -> machines.counts().installed() > 0);
+        }
+    }
+
+    private static SimulatedCluster<String, String> newCluster(int seed) {
+        return new SimulatedCluster<>(
+                seed, RegisterMachine::new, Codec.utf8(), Codec.utf8(), builder -> builder.catchUpEntries(0));
+    }
+
+    private static DiskMachines start(SimulatedCluster<String, String> cluster) {
+        DiskMachines machines = new DiskMachines(cluster, new SplittableRandom(1));
+        assertThat(machines.comesFromHeap()).isFalse();
+        cluster.setDiskMachines(machines);
+        IntStream.range(0, 3).forEach(host -> cluster.addHost());
+        IntStream.range(0, 3).forEach(host -> cluster.startFirst(host, 3));
+        until(cluster, () -> cluster.leader() >= 0);
+        return machines;
     }
 
     private static void write(SimulatedCluster<String, String> cluster, int commands) {

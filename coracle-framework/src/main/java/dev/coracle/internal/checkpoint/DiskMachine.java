@@ -45,6 +45,11 @@ public final class DiskMachine implements MachineSnapshots {
 
     private volatile long fileBytes;
 
+    /** Whether an oversized checkpoint is being replaced, and whether the newest one is such a replacement. Once is enough. */
+    private volatile boolean shrinking;
+
+    private volatile boolean shrunk;
+
     /** Fills the empty working directory. */
     private interface Filler {
         void fill() throws IOException, StorageException;
@@ -70,7 +75,29 @@ public final class DiskMachine implements MachineSnapshots {
         this.checkpoints = checkpoints;
         this.member = member;
         checkpoints.suspects().onFailure(new DamageWatch(checkpoints, working, member)::begin);
-        checkpoints.setWasteful(this::keepsDeletedFiles);
+        checkpoints.setWasteful(checkpoint -> keepsDeletedFiles(checkpoint) || isOversizedCopy(checkpoint));
+    }
+
+    /** Tells whether a checkpoint is larger than the machine's files, as a copy of a state that has shrunk is. Thread-safe. */
+    private boolean isOversizedCopy(Checkpoint checkpoint) {
+        try {
+            long copyListBytes = checkpoint.list().files().stream()
+                    .filter(file -> file.name().equals(CopyList.NAME))
+                    .mapToLong(FileList.File::size)
+                    .sum();
+            boolean oversized = !shrunk && checkpoint.list().totalBytes() - copyListBytes > working.sizeBytes();
+            shrinking |= oversized;
+            return oversized;
+        } catch (IOException e) {
+            LOG.debug("the size of {} is not known", working.path(), e);
+            return false;
+        }
+    }
+
+    private void onPublished(long sizeBytes) {
+        fileBytes = sizeBytes;
+        shrunk = shrinking;
+        shrinking = false;
     }
 
     /** Tells whether a checkpoint has files that the machine once shared and has deleted since. Thread-safe. */
@@ -102,6 +129,7 @@ public final class DiskMachine implements MachineSnapshots {
     @Override
     public void restore(long index, boolean checkpoint, InputStream data) throws IOException {
         fileBytes = 0;
+        shrunk = false;
         try {
             if (checkpoint) {
                 restoreFiles(index, FileList.read(data), new PushbackInputStream(data));
@@ -186,7 +214,7 @@ public final class DiskMachine implements MachineSnapshots {
             }
         }
         PinnedCheckpoint checkpoint =
-                new PinnedCheckpoint(checkpoints, index, working, member.stop(), size -> fileBytes = size);
+                new PinnedCheckpoint(checkpoints, index, working, member.stop(), this::onPublished);
         checkpoint.take(machine);
         return checkpoint;
     }

@@ -68,6 +68,10 @@ public final class WorkingDirectory {
         return tree.find(name) != null;
     }
 
+    long sizeBytes() throws IOException {
+        return tree.files().values().stream().mapToLong(Disk.Attributes::size).sum();
+    }
+
     /** Tells whether a file is one of those that are here now, under whatever name. */
     Predicate<Disk.@Nullable Attributes> files() throws IOException {
         Set<Object> identities = new HashSet<>();
