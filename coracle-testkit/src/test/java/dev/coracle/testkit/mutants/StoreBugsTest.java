@@ -22,7 +22,7 @@ class StoreBugsTest {
     }
 
     static void requireFound(Mutant bug) throws Exception {
-        Optional<HarnessHunt.Found> found = HarnessHunt.after(bug, SEEDS);
+        Optional<HarnessHunt.Found> found = HarnessHunt.byItsRule(bug, SEEDS);
         System.out.println(bug.name() + ": " + found);
         assertThat(found.map(HarnessHunt.Found::invariant)).as(bug.name()).contains(bug.rule());
     }
