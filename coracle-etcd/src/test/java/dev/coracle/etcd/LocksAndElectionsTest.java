@@ -70,7 +70,7 @@ class LocksAndElectionsTest extends Served {
         ByteString alarm = ByteString.copyFromUtf8("alarm");
         Requests requests = ((DefaultStore) store).requests();
         for (int i = 0; i < 4096; i++) {
-            var unused = requests.poll(new Request.AwaitTurn(Span.of(alarm), alarm, held.revision() + 1));
+            var unused = requests.polls().poll(new Request.AwaitTurn(Span.of(alarm), alarm, held.revision() + 1));
         }
         RawClient.Exchange waiter = queue(LOCK, "w", grant(), 2);
         client.call(UNLOCK, 1, held.text(2));

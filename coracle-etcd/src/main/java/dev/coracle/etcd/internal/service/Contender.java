@@ -117,6 +117,7 @@ final class Contender {
 
     private void poll(Parsers.LeaderKey place, CompletableFuture<Won> won) {
         var unused = backend.requests()
+                .polls()
                 .poll(new Request.AwaitTurn(queue, place.key(), place.createRevision()))
                 .whenComplete((turn, failure) -> {
                     if (won.isDone()) {

@@ -24,15 +24,12 @@ public final class Requests {
     private static final long WARNING_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /** A poll lasts most of this time if nothing happens. */
-    private static final Duration POLL_TIMEOUT = Duration.ofSeconds(10);
-
     private final Cluster cluster;
     private final Scheduler scheduler;
     private final Duration timeout;
     private final SessionPool sessions;
     private final Quota requests = new Quota("requests", 32 << 20);
-    private final Quota polls = new Quota("watches and waiters", 8 << 20);
+    private final Polls polls;
     private final AtomicLong nextWarningNanos;
     private volatile boolean closed;
 
@@ -41,6 +38,7 @@ public final class Requests {
         this.scheduler = scheduler;
         this.timeout = timeout;
         sessions = new SessionPool(cluster);
+        polls = new Polls(cluster, this);
         nextWarningNanos = new AtomicLong(scheduler.nanoTime());
     }
 
@@ -62,8 +60,8 @@ public final class Requests {
         return send(question, timeout, requests, timeLeft -> cluster.ask(question, timeLeft.get()));
     }
 
-    public CompletableFuture<Reply> poll(Request.Question question) {
-        return send(question, POLL_TIMEOUT, polls, timeLeft -> cluster.poll(question, timeLeft.get()));
+    public Polls polls() {
+        return polls;
     }
 
     /** Runs a task after a pause, and returns true, if the request that has failed is worth repeating. */
@@ -97,11 +95,11 @@ public final class Requests {
     }
 
     /** Makes one try. */
-    private interface Sender {
+    interface Sender {
         CompletableFuture<Reply> send(Supplier<Duration> timeLeft);
     }
 
-    private CompletableFuture<Reply> send(Request request, Duration limit, Quota quota, Sender sender) {
+    CompletableFuture<Reply> send(Request request, Duration limit, Quota quota, Sender sender) {
         int sizeBytes;
         try {
             sizeBytes = Wire.check(request);

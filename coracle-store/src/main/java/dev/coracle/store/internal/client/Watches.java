@@ -80,7 +80,7 @@ public final class Watches {
         }
 
         void poll(Request.Cursor from) {
-            step(() -> requests.poll(new Request.AwaitChanges(span, from)), () -> poll(from), reply -> {
+            step(() -> requests.polls().poll(new Request.AwaitChanges(span, from)), () -> poll(from), reply -> {
                 Reply.Changes changes = (Reply.Changes) reply;
                 for (Event event : changes.events()) {
                     deliverBefore(event.revision());

@@ -155,7 +155,7 @@ final class Acquisition {
         if (!isCurrent(claim)) {
             return;
         }
-        var unused = requests.poll(new Request.AwaitTurn(queue, claim.key, createRevision))
+        var unused = requests.polls().poll(new Request.AwaitTurn(queue, claim.key, createRevision))
                 .whenCompleteAsync(
                         (turn, failure) -> {
                             if (failure != null) {
