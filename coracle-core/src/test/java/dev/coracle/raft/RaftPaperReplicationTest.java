@@ -27,7 +27,7 @@ class RaftPaperReplicationTest {
     }
 
     @Test
-    void aLeaderAppendsAProposalAndSendsItWithWhatComesBefore() {
+    void anAppendCarriesThePreviousIndexAndTerm() {
         TestServer leader = leader();
 
         Proposal proposal = leader.propose("data");

@@ -143,7 +143,7 @@ class UnsignedIdTest {
     }
 
     @Test
-    void theIdsOfTheServersOwnThreadsAreNoMembersIds() {
+    void reservedStorageThreadIdsAreRefusedAsMemberIds() {
         for (long thread : new long[] {RawNode.APPEND_THREAD, RawNode.APPLY_THREAD}) {
             assertThat(RawNode.isLocalThread(thread)).isTrue();
             assertThatThrownBy(() -> TestServer.config(thread, storage(ALL)).build())

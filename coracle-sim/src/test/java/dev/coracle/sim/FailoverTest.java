@@ -201,7 +201,7 @@ class FailoverTest {
     }
 
     @Test
-    void aRestartedFollowerMayHaveForgottenAPromiseAndKeepsIt() {
+    void aRestartedFollowerWithholdsVotesForOneElectionTimeout() {
         start(4, 3);
         long restarted = followers().get(0);
         cluster.crash(restarted);

@@ -28,7 +28,7 @@ final class RecordWriterTest {
 
     /** The writer encodes entries by itself, to allocate nothing; here is the proof that it does so as the codec does. */
     @Test
-    void entriesAreEncodedAsTheCodecDoesAndReadByAReaderOfItsOwn() throws IOException {
+    void recordsMatchTheCodecAndAnIndependentReader() throws IOException {
         System.out.println("seed " + SEED);
         Random random = new Random(SEED);
         List<Entry> entries = new ArrayList<>();

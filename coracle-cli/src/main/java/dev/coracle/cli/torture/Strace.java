@@ -7,7 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
-/** strace on a process that runs: what becomes of its syncs. */
+/** Runs strace on a live process to make its sync calls fail, or return without syncing. */
 final class Strace {
     private static final int ATTACH_SECONDS = 10;
     private static final int PAUSE_MILLIS = 10;
@@ -22,10 +22,10 @@ final class Strace {
     }
 
     /**
-     * Attaches to all threads of a process, those to come included, and returns when it has.
+     * Attaches strace to all current and future threads of a process, and waits until it is attached.
      *
-     * @param injection what its syncs do instead, in strace's words
-     * @param trace where the calls are written down
+     * @param injection the fault for sync calls in the syntax of strace's {@code inject}, such as {@code error=EIO}
+     * @param trace the file to which strace logs the calls
      */
     static Strace attach(long pid, String injection, Path trace)
             throws IOException, ShellException, InterruptedException {
@@ -45,7 +45,7 @@ final class Strace {
                 .redirectOutput(messages.toFile())
                 .start();
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(ATTACH_SECONDS);
-        // It says so once it has all of them: "Process 7 attached with 20 threads".
+        // strace reports when it has attached to all threads: "Process 7 attached with 20 threads".
         while (!text(messages).contains("attached")) {
             if (!process.isAlive() || System.nanoTime() - deadline > 0) {
                 process.destroyForcibly();
@@ -61,12 +61,12 @@ final class Strace {
         return Files.exists(file) ? new String(Files.readAllBytes(file), Charset.defaultCharset()) : "";
     }
 
-    /** How many calls were answered by it instead of by the system. */
+    /** The number of calls into which strace has injected the fault. */
     long injected() throws IOException {
         return text(trace).lines().filter(line -> line.contains("(INJECTED)")).count();
     }
 
-    /** Lets the process go, as it is. */
+    /** Stops strace and leaves the traced process running. */
     void detach() {
         process.destroy();
         try {

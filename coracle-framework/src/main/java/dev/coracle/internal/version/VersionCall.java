@@ -30,10 +30,10 @@ public final class VersionCall {
     private static final int ATTEMPTS = 3;
 
     /**
-     * A node's answer.
+     * A node's reply to the call, or a substitute if no reply came.
      *
-     * @param version {@link Version#NONE} if the node did not answer
-     * @param problem why it did not answer or could not raise its floor; otherwise empty
+     * @param version the node's version, or {@link Version#NONE} if the node did not answer
+     * @param problem why the node did not answer or could not raise its {@link VersionFloor}; empty on success
      */
     public record Answer(Version version, String problem) {
         private static final Answer LATE = silent("timed out");

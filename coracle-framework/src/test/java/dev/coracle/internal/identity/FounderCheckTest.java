@@ -201,7 +201,7 @@ class FounderCheckTest {
     }
 
     @Test
-    void aJoinToTheFirstClusterIsRefusedByTheOnlyMemberOfASecondOne() throws Exception {
+    void theFounderOfASecondClusterCannotRestartAsAJoinerOfTheFirst() throws Exception {
         emptiedFounder();
         String other = cluster.get("b").raftAddress();
         cluster.start("a").propose("two").join();

@@ -126,7 +126,7 @@ class RaftifyMemberTest {
     }
 
     @Test
-    void whatIsMissedWhileItIsDownComesAfterARestart() throws Exception {
+    void aRestartedMemberCatchesUp() throws Exception {
         FakeRaftify one = raftify();
         Raft<String, Long, Journal> two = join("a", one);
         FakeRaftify three =
