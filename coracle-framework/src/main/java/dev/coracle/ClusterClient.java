@@ -118,6 +118,7 @@ public final class ClusterClient implements AutoCloseable {
         route = new ClientRoute(
                 builder.addresses,
                 builder.clusterName,
+                /* repeatsLostQueries= */ true,
                 world.clock(),
                 caller,
                 worker,

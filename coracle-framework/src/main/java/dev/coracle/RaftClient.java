@@ -56,6 +56,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
         private @Nullable ChannelCredentials credentials;
         private @Nullable Executor callbackExecutor;
         private Duration requestTimeout = Duration.ofSeconds(5);
+        private boolean repeatLostQueries = true;
         private int maxEntryBytes = 1 << 20;
         private long maxPendingBytes = 64 << 20;
         private Consumer<? super C> commandCheck = command -> {};
@@ -108,6 +109,19 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
         public Builder<C, R> requestTimeout(Duration value) {
             require(value.compareTo(Duration.ZERO) > 0, "requestTimeout", value, "must be greater than 0");
             requestTimeout = value;
+            return this;
+        }
+
+        /**
+         * Whether a query is sent to the next leader if the first one dies or falls silent without a reply. Default true, so
+         * that a crash of the leader fails no query.
+         *
+         * <p>Turn it off if a query can end its member's process at once, for example in native code or under {@code
+         * -XX:+ExitOnOutOfMemoryError}. A client cannot tell that from any other crash, and the repetition would end a second
+         * member. All queries that are pending at a crash then fail as {@code UNKNOWN}.
+         */
+        public Builder<C, R> repeatLostQueries(boolean value) {
+            repeatLostQueries = value;
             return this;
         }
 
@@ -176,6 +190,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
         route = new ClientRoute(
                 builder.addresses,
                 builder.clusterName,
+                builder.repeatLostQueries,
                 world.clock(),
                 world.networks().caller(builder.credentials, builder.kind.toString()),
                 world.threads().worker("coracle-client"),

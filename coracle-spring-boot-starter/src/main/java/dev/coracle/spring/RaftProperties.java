@@ -118,8 +118,10 @@ record RaftProperties(
      * A client for an application that is not a member.
      *
      * @param addresses Addresses of members, host:port. One that answers is enough.
+     * @param repeatLostQueries Whether a query goes to the next leader if the first one dies without a reply. Default true; turn
+     *     it off if a query can end a member's process.
      */
-    record Client(@Nullable List<String> addresses) {
+    record Client(@Nullable List<String> addresses, @Nullable Boolean repeatLostQueries) {
         static final String ADDRESSES = "client.addresses";
     }
 
@@ -194,6 +196,7 @@ record RaftProperties(
         Integer entryBytes = maxEntryBytes == null ? null : toInt(group.nameOf("maxEntryBytes"), maxEntryBytes);
         try {
             builder.addresses(clientAddresses());
+            set(client == null ? null : client.repeatLostQueries(), builder::repeatLostQueries);
             set(clusterName, builder::clusterName);
             set(requestTimeout, builder::requestTimeout);
             set(entryBytes, builder::maxEntryBytes);

@@ -40,6 +40,7 @@ public final class ClientRoute extends Route {
     private final Caller caller;
     private final World.Worker worker;
     private final Executor callbacks;
+    private final boolean repeatsLostQueries;
     private final AtomicBoolean searchRequested = new AtomicBoolean();
 
     /** The current target, and earlier ones that may have pending calls. */
@@ -67,10 +68,16 @@ public final class ClientRoute extends Route {
 
     private long lastSearchNanos;
 
-    /** @param clusterName the name that the cluster must have, or empty for any */
+    /**
+     * Creates a route that has no target yet.
+     *
+     * @param clusterName the name that the cluster must have, or empty for any
+     * @param repeatsLostQueries whether a query that one leader has left without a reply is sent to the next
+     */
     public ClientRoute(
             List<String> seeds,
             String clusterName,
+            boolean repeatsLostQueries,
             Clock clock,
             Caller caller,
             World.Worker worker,
@@ -81,6 +88,7 @@ public final class ClientRoute extends Route {
         this.caller = caller;
         this.worker = worker;
         this.callbacks = callbacks;
+        this.repeatsLostQueries = repeatsLostQueries;
         this.lastSearchNanos = clock.nanoTime() - SEARCH_INTERVAL_NANOS;
     }
 
@@ -165,10 +173,16 @@ public final class ClientRoute extends Route {
         }
     }
 
-    /** Records that a leader has left a query without a reply, and returns whether another one has done so before. */
-    boolean recordLoss(Attempt<?> query, long leader) {
+    /** Records that a leader has left a query without a reply. Returns why it is not repeated, or null if it may be. */
+    @Nullable
+    String recordLoss(Attempt<?> query, long leader) {
+        if (!repeatsLostQueries) {
+            return "the leader has failed while it had the query, and repeatLostQueries is off";
+        }
         Long first = lostAt.putIfAbsent(query, leader);
-        return first != null && first != leader;
+        return first == null || first == leader
+                ? null
+                : "two leaders have failed while they had the query, which may be the cause";
     }
 
     boolean hasOtherLeaderThan(ClientTarget old) {

@@ -155,8 +155,16 @@ final class ClientTarget {
                 if (isSlowQuery(call)) {
                     slowQuery = 0;
                 }
-                recordFailure(attempt, reply);
-                attempt.onReply(reply, leader);
+                Failure failure = failureIn(reply);
+                if (failure != null) {
+                    recordFailure(attempt, failure);
+                }
+                if (relays && failure != null && failure.kind() == Failure.Kind.UNKNOWN) {
+                    // The relay has lost its own call to the leader.
+                    onLost(call, failure);
+                } else {
+                    attempt.onReply(reply, leader);
+                }
             } else {
                 Failure failure = Calls.leaderFailure(error, leader);
                 recordFailure(attempt, failure);
@@ -169,14 +177,12 @@ final class ClientTarget {
         });
     }
 
-    private void recordFailure(Attempt<?> attempt, byte[] reply) {
+    private static @Nullable Failure failureIn(byte[] reply) {
         try {
-            Failure failure = TaskCodec.isSuccess(reply) ? null : TaskCodec.readFailure(new ByteReader(reply));
-            if (failure != null) {
-                recordFailure(attempt, failure);
-            }
+            return TaskCodec.isSuccess(reply) ? null : TaskCodec.readFailure(new ByteReader(reply));
         } catch (MalformedException e) {
             // The attempt reads the same bytes, and reports it.
+            return null;
         }
     }
 
@@ -215,12 +221,13 @@ final class ClientTarget {
         Attempt<?> attempt = call.attempt;
         if (isSlowQuery(call)) {
             attempt.failed(QueryTask.notRepeated("was keeping " + found.address() + " busy when that member failed"));
-        } else if (attempt.task() instanceof QueryTask<?>
-                && route.recordLoss(attempt, found.list().leader())) {
-            attempt.giveUp(new Failure(
-                    failure.kind(),
-                    failure.leader(),
-                    "two leaders have failed while they had the query, which may be the cause: " + failure.text()));
+            return;
+        }
+        String reason = attempt.task() instanceof QueryTask<?>
+                ? route.recordLoss(attempt, found.list().leader())
+                : null;
+        if (reason != null) {
+            attempt.giveUp(new Failure(failure.kind(), failure.leader(), reason + ": " + failure.text()));
         } else {
             attempt.failed(failure);
         }
@@ -300,7 +307,8 @@ final class ClientTarget {
             if (ends) {
                 Failure failure = new Failure(
                         Failure.Kind.TIMED_OUT, found.list().leader(), found.address() + ": no answer in time");
-                if (!silent) {
+                // A relay that answers says nothing about the leader behind it.
+                if (!silent && !relays) {
                     fail(call, failure);
                 } else if (abandon(call, failure)) {
                     onLost(call, failure);

@@ -19,7 +19,9 @@ import dev.coracle.RaftException;
 import dev.coracle.StoppedMember;
 import dev.coracle.World;
 import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.request.TaskCodec;
 import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.node.Failure;
 import dev.coracle.transport.grpc.CallException;
 import io.grpc.ChannelCredentials;
 import java.io.ByteArrayInputStream;
@@ -66,6 +68,11 @@ class ClientClusterTest {
 
     /** A world for clients in which answers are replaced, by the kind of their request. */
     private static World answering(BiFunction<Integer, byte[], CompletableFuture<byte[]>> change) {
+        return answering(Set.of(), change);
+    }
+
+    private static World answering(
+            Set<String> unreachable, BiFunction<Integer, byte[], CompletableFuture<byte[]>> change) {
         World real = World.real();
         return new World(real.clock(), real.disk(), real.random(), real.threads(), new World.Networks() {
             @Override
@@ -85,6 +92,10 @@ class ClientClusterTest {
                     @Override
                     public CompletableFuture<byte[]> call(
                             long id, String to, int kind, byte[] request, Duration timeout) {
+                        if (unreachable.contains(to)) {
+                            return CompletableFuture.failedFuture(
+                                    new CallException(CallException.Kind.UNREACHABLE, false, "no route"));
+                        }
                         return caller.call(id, to, kind, request, timeout)
                                 .thenCompose(answer -> change.apply(kind, answer));
                     }
@@ -289,6 +300,30 @@ class ClientClusterTest {
         try (RaftClient<String, Long> client = client().open(world)) {
             assertThat(RaftException.of(catchThrowable(client.query("fatal")::join)))
                     .hasMessageContaining("two leaders have failed");
+        }
+    }
+
+    @Test
+    void aQueryThatARelayHasLostCountsAsLost() throws Exception {
+        Raft<String, Long, Journal> relay = cluster.start("second", builder -> builder.join(address));
+        Cluster.handOver(first, first.id());
+        AtomicInteger arrivals = new AtomicInteger();
+        World world = answering(Set.of(address), (kind, answer) -> {
+            if (kind != CallKind.QUERY) {
+                return CompletableFuture.completedFuture(answer);
+            }
+            arrivals.incrementAndGet();
+            return CompletableFuture.completedFuture(
+                    TaskCodec.failure(new Failure(Failure.Kind.UNKNOWN, first.id(), "the connection has ended")));
+        });
+        try (RaftClient<String, Long> client = RaftClient.builder(Codec.utf8(), Codec.int64())
+                .addresses(relay.raftAddress())
+                .requestTimeout(Duration.ofSeconds(30))
+                .repeatLostQueries(false)
+                .open(world)) {
+            assertThat(RaftException.of(catchThrowable(client.query("fatal")::join)))
+                    .hasMessageContaining("repeatLostQueries is off");
+            assertThat(arrivals).hasValue(1);
         }
     }
 
