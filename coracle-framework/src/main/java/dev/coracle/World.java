@@ -75,6 +75,11 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
          * passes only in here: the future is done afterwards.
          */
         default void beforeWait(CompletableFuture<?> future) {}
+
+        /** The heap on which the work runs. Unknown by default, so that no simulation depends on its process. */
+        default Heap heap() {
+            return Heap.UNKNOWN;
+        }
     }
 
     /** Does one thing after the other. */

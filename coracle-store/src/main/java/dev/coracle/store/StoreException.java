@@ -36,7 +36,7 @@ public final class StoreException extends RuntimeException {
         COMPACTED,
         /** The store has not reached the revision. */
         FUTURE_REVISION,
-        /** The store would grow beyond {@link StoreLimits#liveBytes}. */
+        /** The store would grow beyond {@link StoreLimits#liveBytes}, or beyond what a member's heap holds. */
         FULL,
         /** The value is no decimal {@code long}, or the sum would be none. */
         NOT_A_NUMBER,

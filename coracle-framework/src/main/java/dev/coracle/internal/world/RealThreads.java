@@ -1,5 +1,6 @@
 package dev.coracle.internal.world;
 
+import dev.coracle.Heap;
 import dev.coracle.World;
 import dev.coracle.internal.base.Logging;
 import dev.coracle.node.AgentRunner;
@@ -42,6 +43,11 @@ public final class RealThreads implements World.Threads {
     @Override
     public AutoCloseable run(RaftNode node, NodeConfig config, Clock clock, Consumer<Throwable> onError) {
         return AgentRunner.startAll(node, config, clock, onError);
+    }
+
+    @Override
+    public Heap heap() {
+        return RealHeap.HEAP;
     }
 
     @Override

@@ -2,6 +2,7 @@ package dev.coracle.store.internal.client;
 
 import dev.coracle.ClientSession;
 import dev.coracle.Raft;
+import dev.coracle.store.StoreCapacity;
 import dev.coracle.store.StoreStatus;
 import dev.coracle.store.internal.model.Reply;
 import dev.coracle.store.internal.model.Request;
@@ -12,8 +13,14 @@ import org.jspecify.annotations.Nullable;
 
 /** The way to the store's state machine: through this process's own member, or through a client. */
 public interface Cluster extends AutoCloseable {
-    /** The reason with which a member refuses everything until the state is bound to its cluster. */
+    /**
+     * The reason with which a member refuses everything until the state is bound to its cluster. Clients of all versions then
+     * repeat the request, so a leader also holds back writes with it.
+     */
     String STARTING = "the store is starting";
+
+    /** How the reason begins with which a leader refuses growth, because a member's heap would not hold it. */
+    String FULL = "the store is full: ";
 
     /** Proposes a command outside of any session. */
     CompletableFuture<Reply> propose(Request.Command command, Duration timeout);
@@ -34,6 +41,11 @@ public interface Cluster extends AutoCloseable {
     /** The status of this member's own state; null in a client. */
     @Nullable
     StoreStatus localStatus();
+
+    /** The store's capacity as this member sees it; empty in a client. Asks nobody. */
+    default Optional<StoreCapacity> capacity() {
+        return Optional.empty();
+    }
 
     @Override
     void close();

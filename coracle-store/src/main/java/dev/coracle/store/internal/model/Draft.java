@@ -24,6 +24,7 @@ final class Draft {
     private Keyspace keys;
     private TreePMap<Long, LeaseState> leases;
     private long liveBytes;
+    private Footprint live;
 
     /** @param index the index of the request's entry */
     Draft(State before, long index, Reader reader) {
@@ -33,6 +34,7 @@ final class Draft {
         keys = before.keys();
         leases = before.leases();
         liveBytes = before.liveBytes();
+        live = before.live();
     }
 
     /** The state with all changes. Call it at most once. */
@@ -49,7 +51,12 @@ final class Draft {
                 : before.history()
                         .append(keys, events)
                         .limitedTo(before.limits().historyBytes());
-        return new State(before.clusterId(), history, leases, liveBytes, before.limits(), before.advertisements());
+        return new State(
+                before.clusterId(), history, leases, liveBytes, live, before.limits(), before.advertisements());
+    }
+
+    Footprint live() {
+        return live;
     }
 
     List<Event> events() {
@@ -167,6 +174,7 @@ final class Draft {
         events.add(event);
         keys = keys.after(event);
         liveBytes += (event.isDeletion() ? 0 : State.bytesOf(entry)) - State.bytesOf(old);
+        live = live.plus(Footprint.ofEntry(event.isDeletion() ? null : entry)).minus(Footprint.ofEntry(old));
         long oldLease = old == null ? 0 : old.lease();
         if (oldLease != entry.lease()) {
             detach(entry.key(), oldLease);
@@ -199,6 +207,7 @@ final class Draft {
                     StoreException.Kind.LEASE_EXISTS, "lease: " + Long.toHexString(id) + " exists; choose another id");
         }
         liveBytes += State.RECORD_OVERHEAD_BYTES;
+        live = live.plus(Footprint.LEASE);
         return stamp(new LeaseState(id == 0 ? unusedId() : id, ttlMillis, ttlMillis, index, ownedByKey), ttlMillis);
     }
 
@@ -230,6 +239,7 @@ final class Draft {
     private void forget(long id) {
         leases = leases.minus(id);
         liveBytes -= State.RECORD_OVERHEAD_BYTES;
+        live = live.minus(Footprint.LEASE);
         timedLeases.add(id);
     }
 }

@@ -1,5 +1,6 @@
 package dev.coracle.store.internal.model;
 
+import dev.coracle.Heap;
 import dev.coracle.store.Event;
 import dev.coracle.store.KeyValue;
 import java.util.List;
@@ -21,17 +22,33 @@ public final class History {
         /** The sum of the bytes of all events so far; only differences of it matter. */
         final long total;
 
+        /** The same for the {@link Footprint}, without an object of its own. */
+        final long narrow;
+
+        final long wide;
+        final long padding;
+
         /** The index of the block that begins here, once a reader has needed it. Readers that race build equal ones. */
         volatile @Nullable EventIndex index;
 
-        Revision(Keyspace keys, List<Event> events, long total) {
+        Revision(Keyspace keys, List<Event> events, long total, Footprint sum) {
             this.keys = keys;
             this.events = events;
             this.total = total;
+            narrow = sum.narrow();
+            wide = sum.wide();
+            padding = sum.padding();
+        }
+
+        Footprint sum() {
+            return new Footprint(narrow, wide, padding);
         }
     }
 
     private final Revision[] revisions;
+
+    /** What the events of the array's first revision take. They have no previous entries. */
+    private final Footprint first;
 
     /** The place of the oldest revision in the array. */
     private final int start;
@@ -40,17 +57,23 @@ public final class History {
     private final long newest;
     private final boolean compacted;
 
-    private History(Revision[] revisions, int start, long oldest, long newest, boolean compacted) {
+    private History(Revision[] revisions, Footprint first, int start, long oldest, long newest, boolean compacted) {
         this.revisions = revisions;
+        this.first = first;
         this.start = start;
         this.oldest = oldest;
         this.newest = newest;
         this.compacted = compacted;
     }
 
-    /** A history of one revision. */
+    /** A history of one revision, whose events have no previous entries. */
     public static History of(long revision, boolean compacted, Keyspace keys, List<Event> events) {
-        return new History(new Revision[] {new Revision(keys, events, 0)}, 0, revision, revision, compacted);
+        Revision[] only = {new Revision(keys, events, 0, Footprint.NONE)};
+        return new History(only, footprintOf(events), 0, revision, revision, compacted);
+    }
+
+    private static Footprint footprintOf(List<Event> events) {
+        return events.stream().map(Footprint::ofEvent).reduce(Footprint.NONE, Footprint::plus);
     }
 
     public long oldest() {
@@ -69,6 +92,40 @@ public final class History {
     /** The bytes of all revisions but the oldest, which cannot be dropped. */
     public long bytes() {
         return at(newest).total - at(oldest).total;
+    }
+
+    /** What the history keeps on a heap beside the newest keys. */
+    public Footprint footprint() {
+        return first.plus(after(revisions[0]));
+    }
+
+    /** The part of that which a compaction could release at once. */
+    public Footprint compactable() {
+        return after(at(oldest));
+    }
+
+    /** The first revision after the oldest whose successors take no more than so many bytes; the newest at most. */
+    public long firstWithin(long maxBytes, Heap heap) {
+        long low = Math.min(oldest + 1, newest);
+        long high = newest;
+        while (low < high) {
+            long middle = (low + high) >>> 1;
+            if (after(at(middle)).on(heap) > maxBytes) {
+                low = middle + 1;
+            } else {
+                high = middle;
+            }
+        }
+        return low;
+    }
+
+    /** What an earlier version of this history keeps on a heap beside this one, roughly and at most. */
+    public long droppedSince(History earlier) {
+        return earlier.first.atMost() + revisions[0].sum().minus(earlier.revisions[0].sum()).atMost();
+    }
+
+    private Footprint after(Revision revision) {
+        return at(newest).sum().minus(revision.sum());
     }
 
     /** The keys of a revision from the oldest to the newest. */
@@ -117,16 +174,18 @@ public final class History {
                     + event.entry().value().size()
                     + (previous == null ? 0 : previous.value().size());
         }
-        revisions[start + count] = new Revision(keys, List.copyOf(events), at(newest).total + added);
-        return new History(revisions, start, oldest, newest + 1, compacted);
+        Revision last = at(newest);
+        Footprint sum = last.sum().plus(Footprint.ofRevision(events, last.keys.size()));
+        revisions[start + count] = new Revision(keys, List.copyOf(events), last.total + added, sum);
+        return new History(revisions, first, start, oldest, newest + 1, compacted);
     }
 
     /** Drops the revisions before one. */
     History compact(long revision) {
-        History rest = new History(revisions, start + (int) (revision - oldest), revision, newest, true);
+        History rest = new History(revisions, first, start + (int) (revision - oldest), revision, newest, true);
         // The array keeps what is dropped in memory, so it is replaced once that is an eighth of the rest.
-        long dropped = at(revision).total - revisions[0].total;
-        return dropped > rest.bytes() / 8 ? rest.withNewArray() : rest;
+        long kept = rest.compactable().atMost();
+        return footprint().atMost() - kept > kept / 8 ? rest.withNewArray() : rest;
     }
 
     /** Drops the oldest revisions until the others have no more than so many bytes. */
@@ -142,6 +201,12 @@ public final class History {
         int count = (int) (newest - oldest + 1);
         Revision[] copy = new Revision[count + count / 2 + 16];
         System.arraycopy(revisions, start, copy, 0, count);
-        return new History(copy, 0, oldest, newest, compacted);
+        if (start == 0) {
+            return new History(copy, first, 0, oldest, newest, compacted);
+        }
+        // Nobody sees the previous entries of the oldest revision, and they may be as large as the whole store.
+        List<Event> events = copy[0].events.stream().map(Event::withoutPrevious).toList();
+        copy[0] = new Revision(copy[0].keys, events, copy[0].total, copy[0].sum());
+        return new History(copy, footprintOf(events), 0, oldest, newest, compacted);
     }
 }

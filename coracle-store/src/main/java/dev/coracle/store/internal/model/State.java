@@ -1,6 +1,7 @@
 package dev.coracle.store.internal.model;
 
 import dev.coracle.store.KeyValue;
+import dev.coracle.store.Op;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.StoreLimits;
@@ -17,6 +18,7 @@ import org.pcollections.TreePMap;
  *
  * @param clusterId the cluster that the state is bound to; 0 before the first {@link Request.Begin}
  * @param liveBytes what the newest keys and the leases count against their limit
+ * @param live what they take on a heap
  * @param advertisements what the members have published, by id
  */
 public record State(
@@ -24,10 +26,11 @@ public record State(
         History history,
         TreePMap<Long, LeaseState> leases,
         long liveBytes,
+        Footprint live,
         StoreLimits limits,
         TreePMap<Long, String> advertisements) {
     /** What a key or a lease is charged beside its bytes. */
-    static final int RECORD_OVERHEAD_BYTES = 150;
+    public static final int RECORD_OVERHEAD_BYTES = 150;
 
     public static State empty() {
         return of(0, History.of(1, false, Keyspace.EMPTY, List.of()), List.of(), StoreLimits.DEFAULTS, Map.of());
@@ -48,8 +51,10 @@ public record State(
         SortedMap<Long, LeaseState> byId = new TreeMap<>();
         leases.forEach(lease -> byId.put(lease.id(), lease));
         long bytes = (long) RECORD_OVERHEAD_BYTES * byId.size();
+        Footprint live = Footprint.LEASE.times(byId.size());
         for (KeyValue entry : history.keysAt(history.newest()).ascending(Span.all())) {
             bytes += bytesOf(entry);
+            live = live.plus(Footprint.ofEntry(entry));
             LeaseState lease = byId.get(entry.lease());
             if (lease != null) {
                 byId.put(lease.id(), lease.withKeys(lease.keys().plus(entry.key())));
@@ -58,7 +63,7 @@ public record State(
             }
         }
         return new State(
-                clusterId, history, TreePMap.fromSortedMap(byId), bytes, limits, TreePMap.from(advertisements));
+                clusterId, history, TreePMap.fromSortedMap(byId), bytes, live, limits, TreePMap.from(advertisements));
     }
 
     static long bytesOf(@Nullable KeyValue entry) {
@@ -118,6 +123,30 @@ public record State(
     }
 
     State withHistory(History newHistory) {
-        return new State(clusterId, newHistory, leases, liveBytes, limits, advertisements);
+        return new State(clusterId, newHistory, leases, liveBytes, live, limits, advertisements);
+    }
+
+    State withLimits(StoreLimits newLimits) {
+        return new State(clusterId, history, leases, liveBytes, live, newLimits, advertisements);
+    }
+
+    State withCluster(long newClusterId) {
+        return new State(newClusterId, history, leases, liveBytes, live, limits, advertisements);
+    }
+
+    State withAdvertisements(SortedMap<Long, String> texts) {
+        return new State(clusterId, history, leases, liveBytes, live, limits, TreePMap.fromSortedMap(texts));
+    }
+
+    /**
+     * What a transaction would add to {@link #live} if it ran now. That takes as long as applying it.
+     *
+     * @throws StoreException if it would be refused, for another reason than the store's limit
+     */
+    public Footprint growthBy(Op.Txn txn) {
+        Validation.check(new Request.Write(txn));
+        Draft draft = new Draft(this, 0, Reader.bounded());
+        var unused = draft.run(txn);
+        return draft.live().minus(live);
     }
 }

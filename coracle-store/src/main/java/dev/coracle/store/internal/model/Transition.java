@@ -10,7 +10,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import org.pcollections.TreePMap;
 
 /** The effect of one command: its reply, the next state, and what the member must be told. A function of the log alone. */
 public final class Transition {
@@ -72,13 +71,7 @@ public final class Transition {
             begin(begin.clusterId());
         } else if (request instanceof Request.SetLimits change) {
             History history = state.history().limitedTo(change.limits().historyBytes());
-            state = new State(
-                    state.clusterId(),
-                    history,
-                    state.leases(),
-                    state.liveBytes(),
-                    change.limits(),
-                    state.advertisements());
+            state = state.withHistory(history).withLimits(change.limits());
         } else if (request instanceof Request.Advertise advertise) {
             advertise(advertise);
         } else {
@@ -133,20 +126,13 @@ public final class Transition {
             long micros = entry.time().map(time -> time.toEpochMilli() * 1000).orElse(0L);
             history = History.of(Math.max(micros, state.revision() + 1), true, state.keys(), List.of());
         }
-        state = new State(
-                clusterId, history, state.leases(), state.liveBytes(), state.limits(), state.advertisements());
+        state = state.withHistory(history).withCluster(clusterId);
     }
 
     private void advertise(Request.Advertise advertise) {
         SortedMap<Long, String> texts = new TreeMap<>(state.advertisements());
         texts.keySet().retainAll(advertise.members());
         texts.put(advertise.member(), advertise.text());
-        state = new State(
-                state.clusterId(),
-                state.history(),
-                state.leases(),
-                state.liveBytes(),
-                state.limits(),
-                TreePMap.fromSortedMap(texts));
+        state = state.withAdvertisements(texts);
     }
 }

@@ -148,14 +148,30 @@ public final class SnapshotFormat {
         for (int revisions = in.readInt(); revisions > 0; revisions--) {
             List<Event> events = new ArrayList<>();
             for (int i = in.readInt(); i > 0; i--) {
-                KeyValue entry = readEntry(in);
-                Event event = new Event(entry, keys.get(entry.key()));
+                Event event = eventOf(readEntry(in), keys);
                 keys = keys.after(event);
                 events.add(event);
             }
             history = history.append(keys, events);
         }
         return history;
+    }
+
+    /** The versions of a key share its bytes, as they do on the member that has applied them. */
+    private static Event eventOf(KeyValue entry, Keyspace before) {
+        KeyValue old = before.get(entry.key());
+        if (old == null) {
+            return new Event(entry, null);
+        }
+        return new Event(
+                new KeyValue(
+                        old.key(),
+                        entry.value(),
+                        entry.createRevision(),
+                        entry.modRevision(),
+                        entry.version(),
+                        entry.lease()),
+                old);
     }
 
     private static KeyValue readEntry(DataInputStream in) throws IOException {
@@ -169,6 +185,6 @@ public final class SnapshotFormat {
         }
         byte[] bytes = new byte[length];
         in.readFully(bytes);
-        return UnsafeByteOperations.unsafeWrap(bytes);
+        return length == 0 ? ByteString.EMPTY : UnsafeByteOperations.unsafeWrap(bytes);
     }
 }

@@ -1,0 +1,15 @@
+package dev.coracle;
+
+import java.util.List;
+
+/**
+ * A {@link StateMachine} that has something to tell operators. Its warnings are among the member's {@link
+ * RaftStatus#warnings}, and so in {@code coracle cluster status} and on the status page. They do not affect readiness.
+ */
+public interface WarningSource {
+    /**
+     * What an operator should look at now, a sentence each. Called by another thread than the applier's, while commands are
+     * applied. The member's consensus waits meanwhile, so it must not block.
+     */
+    List<String> warnings();
+}

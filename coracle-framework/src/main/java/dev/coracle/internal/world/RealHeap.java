@@ -1,0 +1,36 @@
+package dev.coracle.internal.world;
+
+import com.sun.management.HotSpotDiagnosticMXBean;
+import dev.coracle.Heap;
+import java.lang.management.ManagementFactory;
+
+/** Asks the virtual machine about its heap. */
+final class RealHeap {
+    /** G1's smallest regions, which waste the most. Assumed for collectors that are not known here. */
+    private static final long SMALL_REGION_BYTES = 1 << 20;
+
+    static final Heap HEAP = read();
+
+    private RealHeap() {}
+
+    private static Heap read() {
+        long maxBytes = Runtime.getRuntime().maxMemory();
+        try {
+            HotSpotDiagnosticMXBean vm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
+            long regionBytes = SMALL_REGION_BYTES;
+            if (isOn(vm, "UseSerialGC") || isOn(vm, "UseParallelGC")) {
+                regionBytes = 0;
+            } else if (isOn(vm, "UseG1GC")) {
+                regionBytes = Long.parseLong(vm.getVMOption("G1HeapRegionSize").getValue());
+            }
+            return new Heap(maxBytes, isOn(vm, "UseCompressedOops"), regionBytes);
+        } catch (LinkageError | InternalError | RuntimeException e) {
+            // The module jdk.management is missing, or this is not HotSpot.
+            return new Heap(maxBytes, false, SMALL_REGION_BYTES);
+        }
+    }
+
+    private static boolean isOn(HotSpotDiagnosticMXBean vm, String option) {
+        return Boolean.parseBoolean(vm.getVMOption(option).getValue());
+    }
+}

@@ -1,0 +1,114 @@
+package dev.coracle.store.internal.model;
+
+import dev.coracle.Heap;
+import dev.coracle.store.Event;
+import dev.coracle.store.KeyValue;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An estimate of what a part of the state takes on a heap of any kind. Unlike the charges against the store's limits, it is no
+ * rule of {@code apply} and in no snapshot, so it may change with the classes. {@code FootprintTest} measures them.
+ *
+ * @param narrow the bytes with compressed references
+ * @param wide the bytes without
+ * @param padding what large arrays waste on top of that in regions of {@link #REGION_BYTES}. Larger regions waste less.
+ */
+public record Footprint(long narrow, long wide, long padding) {
+    public static final Footprint NONE = objects(0, 0);
+
+    /** A lease with its boxed id, its node and its set of keys, and its note in the member's timer. */
+    public static final Footprint LEASE = objects(304, 408);
+
+    private static final long REGION_BYTES = 1 << 20;
+    private static final int ARRAY_HEADER_BYTES = 16;
+
+    /** A node of a tree. */
+    private static final Footprint NODE = objects(32, 56);
+
+    private static final Footprint KEY_VALUE = objects(56, 64);
+    private static final Footprint BYTE_STRING = objects(24, 24);
+
+    /** An event, with its places in its revision and in an {@link EventIndex}. */
+    private static final Footprint EVENT = objects(36, 56);
+
+    /** A revision with its place in the history, its list of events, and its {@link Keyspace}. */
+    private static final Footprint REVISION = objects(128, 168);
+
+    private static Footprint objects(long narrow, long wide) {
+        return new Footprint(narrow, wide, 0);
+    }
+
+    /** The bytes on a certain heap. */
+    public long on(Heap heap) {
+        return (heap.compressedReferences() ? narrow : wide) + (heap.regionBytes() == 0 ? 0 : padding);
+    }
+
+    /** The bytes on the heap where they are most. */
+    public long atMost() {
+        return wide + padding;
+    }
+
+    public Footprint plus(Footprint other) {
+        return new Footprint(narrow + other.narrow, wide + other.wide, padding + other.padding);
+    }
+
+    public Footprint minus(Footprint other) {
+        return new Footprint(narrow - other.narrow, wide - other.wide, padding - other.padding);
+    }
+
+    Footprint times(long count) {
+        return new Footprint(narrow * count, wide * count, padding * count);
+    }
+
+    /** One of the newest keys, or nothing for null. */
+    static Footprint ofEntry(@Nullable KeyValue entry) {
+        return entry == null ? NONE : ofEntry(entry.key().size(), entry.value().size(), entry.lease() != 0);
+    }
+
+    /** A key with its value and its node, and one more node in its lease. */
+    public static Footprint ofEntry(int keyBytes, int valueBytes, boolean leased) {
+        return NODE.times(leased ? 2 : 1).plus(KEY_VALUE).plus(ofBytes(keyBytes)).plus(ofBytes(valueBytes));
+    }
+
+    /**
+     * What a revision adds to the history: its events, the entries that they replace, and the paths to them in the tree of the
+     * revision before.
+     *
+     * @param keysBefore the size of that tree
+     */
+    static Footprint ofRevision(List<Event> events, int keysBefore) {
+        // The trees are balanced by height, which is about a fifth above the least. Several paths share their upper nodes.
+        long height = bits(keysBefore) * 6L / 5;
+        long nodes = Math.min(keysBefore, events.size() * Math.max(2, height - bits(events.size()) + 2));
+        Footprint sum = REVISION.plus(NODE.times(nodes));
+        for (Event event : events) {
+            sum = sum.plus(ofEvent(event));
+            KeyValue previous = event.previous();
+            if (previous != null) {
+                sum = sum.plus(KEY_VALUE).plus(ofBytes(previous.value().size()));
+            }
+        }
+        return sum;
+    }
+
+    /** An event without its previous entry. The versions of a key share its bytes, which its deletion takes over. */
+    static Footprint ofEvent(Event event) {
+        return event.isDeletion()
+                ? EVENT.plus(KEY_VALUE).plus(ofBytes(event.entry().key().size()))
+                : EVENT;
+    }
+
+    private static Footprint ofBytes(int length) {
+        long array = (ARRAY_HEADER_BYTES + length + 7L) & -8;
+        // No array crosses the border of a region, unless it has all the regions that it touches to itself.
+        long padded = array > REGION_BYTES
+                ? (array + REGION_BYTES - 1) & -REGION_BYTES
+                : REGION_BYTES / (REGION_BYTES / array);
+        return BYTE_STRING.plus(new Footprint(array, array, padded - array));
+    }
+
+    private static int bits(int number) {
+        return Integer.SIZE - Integer.numberOfLeadingZeros(number);
+    }
+}
