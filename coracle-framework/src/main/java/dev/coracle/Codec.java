@@ -42,6 +42,18 @@ public interface Codec<T extends @Nullable Object> {
      */
     interface Plain<T> extends Codec<T> {}
 
+    /**
+     * A codec of commands whose format grows with Coracle's releases, as the store's does. Members and clients that use it send
+     * a command only after the cluster requires its level. An application's own commands use {@link
+     * RaftBuilder#commandVersion} instead.
+     *
+     * @param <T> the commands
+     */
+    interface Leveled<T> extends Codec<T> {
+        /** The {@linkplain MemberReport#level level} that a command needs, from 5 on; otherwise 0. It must be fast. */
+        int levelOf(T command);
+    }
+
     /** Texts, as UTF-8. Unpaired surrogates and bytes that are no UTF-8 are refused. */
     static Codec<String> utf8() {
         return new Plain<>() {

@@ -11,15 +11,22 @@ public final class EntryInfo {
 
     private final long index;
     private final long timeMillis;
+    private final int requiredLevel;
 
-    private EntryInfo(long index, long timeMillis) {
+    private EntryInfo(long index, long timeMillis, int requiredLevel) {
         this.index = index;
         this.timeMillis = timeMillis;
+        this.requiredLevel = requiredLevel;
     }
 
     /** An entry for tests of state machines; {@code time} is null for an entry without one. */
     public static EntryInfo of(long index, @Nullable Instant time) {
-        return new EntryInfo(index, time == null ? NO_TIME : time.toEpochMilli());
+        return new EntryInfo(index, time == null ? NO_TIME : time.toEpochMilli(), 0);
+    }
+
+    /** The same entry with another {@link #requiredLevel}. */
+    public EntryInfo withRequiredLevel(int level) {
+        return level == requiredLevel ? this : new EntryInfo(index, timeMillis, level);
     }
 
     /** The entry's place in the log: greater than that of all commands before, and the same on every member. */
@@ -34,6 +41,14 @@ public final class EntryInfo {
      */
     public Optional<Instant> time() {
         return timeMillis == NO_TIME ? Optional.empty() : Optional.of(Instant.ofEpochMilli(timeMillis));
+    }
+
+    /**
+     * The {@linkplain MemberReport#level level of Coracle} that the cluster requires at this place in the log, or 0. It is the
+     * same on every member, also after a snapshot, and no member of a lower level applies the entry.
+     */
+    public int requiredLevel() {
+        return requiredLevel;
     }
 
     @Override

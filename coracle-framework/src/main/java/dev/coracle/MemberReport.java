@@ -24,10 +24,11 @@ import java.util.List;
  * @param warnings what an operator should look at, a sentence each
  * @param unreadyReason why it is not {@linkplain RaftStatus#isReady ready}; empty if it is, or if its version does not say
  * @param vitals early signs of trouble; {@link Vitals#UNKNOWN} if its version reports none
- * @param level which formats its Coracle can read: 1 and 2 for the first two releases, 3 since members state their
- *     versions; 0 if it is unknown
+ * @param level which formats its Coracle can read: 1 and 2 for the first two releases, 3 for the first whose members
+ *     state their versions, and 5 for the next; 0 if it is unknown. No member reports 4, see {@link RaftBuilder#commandLevel}
  * @param applicationVersion its {@link RaftBuilder#applicationVersion}
  * @param transfers the snapshots that it is sending; empty if its version does not say
+ * @param onDisk whether its machine is a {@link DiskStateMachine}
  */
 public record MemberReport(
         Member member,
@@ -46,12 +47,53 @@ public record MemberReport(
         Vitals vitals,
         int level,
         int applicationVersion,
-        List<SnapshotTransfer> transfers) {
+        List<SnapshotTransfer> transfers,
+        boolean onDisk) {
 
     /** Copies the lists. */
     public MemberReport {
         warnings = List.copyOf(warnings);
         transfers = List.copyOf(transfers);
+    }
+
+    /** A report without the flag for the disk, which level 4 stands for. */
+    public MemberReport(
+            Member member,
+            String silence,
+            String version,
+            long term,
+            long leader,
+            Duration leaderFor,
+            long commit,
+            long applied,
+            long lastIndex,
+            long snapshotIndex,
+            long usableBytes,
+            List<String> warnings,
+            String unreadyReason,
+            Vitals vitals,
+            int level,
+            int applicationVersion,
+            List<SnapshotTransfer> transfers) {
+        this(
+                member,
+                silence,
+                version,
+                term,
+                leader,
+                leaderFor,
+                commit,
+                applied,
+                lastIndex,
+                snapshotIndex,
+                usableBytes,
+                warnings,
+                unreadyReason,
+                vitals,
+                level,
+                applicationVersion,
+                transfers,
+                level == Version.STATED_ON_DISK);
     }
 
     /** A report without transfers. */
@@ -154,7 +196,7 @@ public record MemberReport(
         if (level == 0) {
             return version;
         }
-        return (version.isEmpty() ? "" : version + ", ") + "level " + level
+        return (version.isEmpty() ? "" : version + ", ") + "level " + level + (onDisk ? " on disk" : "")
                 + (level < Version.STATED_LEVEL ? "" : ", application " + applicationVersion);
     }
 }

@@ -347,7 +347,8 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
      * Tells which {@linkplain MemberReport#level level of Coracle} a command needs, for commands that were introduced
      * together with a Coracle release instead of an {@link #applicationVersion}; by default 0. A command of level 2 is refused
      * while a member was last seen with level 1, and does not prevent a rollback. Higher levels work like {@link
-     * #commandVersion}.
+     * #commandVersion}. The number 4 stands for level 3 with a {@link DiskStateMachine} on every member; level 5 asks for no
+     * kind of machine.
      */
     public RaftBuilder<C, R, S> commandLevel(ToIntFunction<? super C> value) {
         settings.commandLevel = Objects.requireNonNull(value, "commandLevel");

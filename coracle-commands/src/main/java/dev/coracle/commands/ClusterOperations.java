@@ -99,6 +99,7 @@ final class ClusterOperations {
             }
             member.put("version", report.version())
                     .put("applicationVersion", report.applicationVersion())
+                    .put("onDisk", report.onDisk())
                     .put("term", report.term())
                     .put("leader", Long.toUnsignedString(report.leader()))
                     .put("leaderForMillis", report.leaderFor().toMillis())

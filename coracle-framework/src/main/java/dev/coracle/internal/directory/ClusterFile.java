@@ -90,9 +90,10 @@ public record ClusterFile(
 
     /**
      * Format 2 is written only with a floor. It keeps out the releases that would not check the floor. Format 3 is the same
-     * for a floor with checkpoints, and keeps out the tools that would back them up without their files.
+     * for a floor with checkpoints, and keeps out the tools that would back them up without their files. Format 4
+     * is for a floor from level 5 on, which says in {@code on-disk} whether it includes checkpoints.
      */
-    private static final int FORMAT = 3;
+    private static final int FORMAT = 4;
 
     private static final int MAX_BYTES = 16 << 20;
 
@@ -242,12 +243,23 @@ public record ClusterFile(
         }
     }
 
+    /** The lowest format that holds the floor. Versions below the floor refuse it, and ask for a newer one. */
+    private int format() {
+        if (floor.isFlagged()) {
+            return FORMAT;
+        }
+        return floor.isNone() ? 1 : floor.onDisk() ? 3 : 2;
+    }
+
     private String text() {
         StringBuilder text = new StringBuilder();
-        line(text, "format", Integer.toString(floor.isNone() ? 1 : floor.covers(Version.CHECKPOINTS) ? FORMAT : 2));
+        line(text, "format", Integer.toString(format()));
         if (!floor.isNone()) {
-            line(text, "lowest-level", Integer.toString(floor.level()));
+            line(text, "lowest-level", Integer.toString(floor.number()));
             line(text, "lowest-application-version", Integer.toString(floor.application()));
+        }
+        if (floor.isFlagged()) {
+            line(text, "on-disk", Boolean.toString(floor.onDisk()));
         }
         line(text, "dialect", dialectText(dialect));
         line(text, "cluster-id", Long.toHexString(clusterId));
@@ -342,15 +354,20 @@ public record ClusterFile(
                     peers,
                     confirmed,
                     new Past(removed, Long.parseUnsignedLong(values.getOrDefault("next-id", "1"))),
-                    format.equals("1")
-                            ? Version.NONE
-                            : new Version(
-                                    Integer.parseInt(value(path, values, "lowest-level")),
-                                    Integer.parseInt(value(path, values, "lowest-application-version"))),
+                    format.equals("1") ? Version.NONE : floor(path, values),
                     values.getOrDefault("kind", Kinds.NONE));
         } catch (IllegalArgumentException e) {
             throw damaged(path, e.getMessage());
         }
+    }
+
+    private static Version floor(Path path, Map<String, String> values) throws StorageException {
+        Version floor = new Version(
+                Integer.parseInt(value(path, values, "lowest-level")),
+                Integer.parseInt(value(path, values, "lowest-application-version")));
+        return floor.isFlagged()
+                ? new Version(floor.level(), Boolean.parseBoolean(value(path, values, "on-disk")), floor.application())
+                : floor;
     }
 
     /** The dialect's name in files and messages: {@code native} or {@code raft-rs}. */

@@ -167,7 +167,7 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
 
     /** This member's version. */
     public Version version() {
-        return new Version(isOnDisk() ? Version.CHECKPOINTS.level() : Version.LEVEL, applicationVersion);
+        return new Version(Version.LEVEL, isOnDisk(), applicationVersion);
     }
 
     /** Tells whether the machine keeps its state in files. */
@@ -183,7 +183,10 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
 
     public Version neededBy(C command) {
         return Version.needed(
-                commandLevel == null ? 0 : commandLevel.applyAsInt(command), commandVersion.applyAsInt(command));
+                command,
+                commands,
+                commandLevel == null ? 0 : commandLevel.applyAsInt(command),
+                commandVersion.applyAsInt(command));
     }
 
     /** A shallow copy. */

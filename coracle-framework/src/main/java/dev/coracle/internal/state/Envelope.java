@@ -140,10 +140,10 @@ public sealed interface Envelope {
         }
     }
 
-    /** Raises the version that every member must have. */
+    /** Raises the version that every member must have. Type 6 has the flag for the disk. */
     record RequireVersion(Version version) implements Envelope {
         public byte[] encode() {
-            return versioned(5, version.write(new ByteWriter()));
+            return versioned(version.isFlagged() ? 6 : 5, version.write(new ByteWriter()));
         }
 
         /** The version that an entry's data requires; {@link Version#NONE} for every other kind of entry. */
@@ -151,7 +151,7 @@ public sealed interface Envelope {
             try {
                 return data != null && decode(data) instanceof RequireVersion require ? require.version : Version.NONE;
             } catch (MalformedException e) {
-                // An empty entry, or one of a later level, which follows the entry that requires that level.
+                // An empty entry, or one of a later level, at which a member of this level stops.
                 return Version.NONE;
             }
         }
@@ -184,7 +184,7 @@ public sealed interface Envelope {
             case 2 -> new RecordMember(in.int64("id"), in.text("address"), in.int64("incarnation"));
             case 3 -> new OpenSession(in.int64("nonce"));
             case 4 -> new CloseSession(new SessionId(in.int64("session"), in.int64("nonce")));
-            case 5 -> new RequireVersion(Version.read(in));
+            case 5, 6 -> new RequireVersion(Version.read(in));
             default -> throw new MalformedException("type", unknown(type));
         };
         in.end("command");

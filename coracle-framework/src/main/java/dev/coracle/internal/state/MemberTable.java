@@ -27,8 +27,8 @@ public record MemberTable(SortedMap<Long, Details> members, SortedSet<Long> remo
     /** The table before the first entry. */
     public static final MemberTable EMPTY = new MemberTable(Ids.byId(), ids(), 1, Version.NONE);
 
-    /** Version 2 adds the required version. Until there is one, version 1 is written, which all releases read. */
-    private static final int VERSION = 2;
+    /** Version 2 adds the required version, and 3 its flag for the disk. The lowest that holds the table is written. */
+    private static final int VERSION = 3;
 
     /**
      * A member's details.
@@ -109,7 +109,7 @@ public record MemberTable(SortedMap<Long, Details> members, SortedSet<Long> remo
 
     byte[] encode() {
         ByteWriter out = new ByteWriter()
-                .int8(required.isNone() ? 1 : VERSION)
+                .int8(required.isNone() ? 1 : required.isFlagged() ? VERSION : 2)
                 .int64(nextId)
                 .int32(members.size());
         members.forEach((id, known) -> out.int64(id).text(known.address).int64(known.incarnation));

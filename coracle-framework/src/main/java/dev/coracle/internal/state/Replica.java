@@ -178,7 +178,8 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
     @Override
     public @Nullable Object apply(long index, long term, byte[] data, byte @Nullable [] context) {
         boolean uncertain = sessions.isExpiryUncertain();
-        Object result = applyEntry(format.entryInfo(index, context), data);
+        EntryInfo entry = format.entryInfo(index, context);
+        Object result = applyEntry(entry.withRequiredLevel(required().level()), data);
         // Hashed afterwards: a member that stops at this entry must not outvote those that skip it.
         if (index == lastSkippedIndex) {
             hash.addSkipped(index, term, data);

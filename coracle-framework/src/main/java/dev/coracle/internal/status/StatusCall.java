@@ -96,7 +96,8 @@ public final class StatusCall {
                 status.activity().vitals(),
                 stated.level(),
                 stated.application(),
-                transfers);
+                transfers,
+                stated.onDisk());
     }
 
     /** Encodes a report without its member, which the requester already knows. */
@@ -119,15 +120,15 @@ public final class StatusCall {
                 .int32(vitals.toleratedFailures())
                 .int64(vitals.unappliedAge().toMillis())
                 .int64(vitals.usableBytes());
-        new Version(report.level(), report.applicationVersion())
-                .write(out)
-                .int32(report.transfers().size());
+        Version stated = new Version(report.level(), report.onDisk(), report.applicationVersion());
+        stated.writeStated(out).int32(report.transfers().size());
         for (SnapshotTransfer transfer : report.transfers()) {
             out.int64(transfer.receiver())
                     .int64(transfer.index())
                     .int64(transfer.sentBytes())
                     .int64(transfer.totalBytes());
         }
+        stated.writeLevel(out);
         return out.toByteArray();
     }
 
@@ -164,6 +165,7 @@ public final class StatusCall {
             transfers.add(new SnapshotTransfer(
                     in.int64("receiver"), in.int64("index"), in.int64("sentBytes"), in.int64("totalBytes")));
         }
+        stated = stated.readLevel(in);
         return new MemberReport(
                 member,
                 "",
@@ -181,6 +183,7 @@ public final class StatusCall {
                 vitals,
                 stated.level(),
                 stated.application(),
-                transfers);
+                transfers,
+                stated.onDisk());
     }
 }

@@ -43,12 +43,15 @@ public final class VersionCall {
         }
 
         public byte[] encode() {
-            return version.write(new ByteWriter()).text(problem).toByteArray();
+            return version.writeLevel(version.writeStated(new ByteWriter()).text(problem))
+                    .toByteArray();
         }
 
         public static Answer decode(byte[] bytes) throws MalformedException {
             ByteReader in = new ByteReader(bytes);
-            return new Answer(Version.read(in), in.text("problem"));
+            Version stated = Version.read(in);
+            String problem = in.text("problem");
+            return new Answer(stated.readLevel(in), problem);
         }
 
         boolean isOlderThan(Version needed) {
@@ -128,10 +131,8 @@ public final class VersionCall {
         answers.forEach((id, answer) -> {
             if (!answer.problem.isEmpty()) {
                 text.add(Ids.nameOf(id) + " " + answer.problem);
-            } else if (needed.hasCheckpointsUnlike(answer.version)) {
-                text.add(Ids.nameOf(id) + " has its state machine on the heap");
             } else if (!answer.version.covers(needed)) {
-                text.add(Ids.nameOf(id) + " has " + answer.version);
+                text.add(Ids.nameOf(id) + " has " + answer.version.shortOf(needed));
             }
         });
         return text.toString();

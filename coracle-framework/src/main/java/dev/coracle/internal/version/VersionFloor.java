@@ -122,8 +122,8 @@ public final class VersionFloor implements NewcomerCheck {
      */
     public void onRequired(Version required) {
         if (!own.covers(required)) {
-            throw new IllegalStateException("the cluster requires " + required + ", and this member has " + own
-                    + ": start that version or a newer one");
+            throw new IllegalStateException("the cluster requires " + required + ", and this member has "
+                    + own.shortOf(required) + ": start that version or a newer one");
         }
         if (!directory.member().floor().covers(required)) {
             var unused = raise(required);

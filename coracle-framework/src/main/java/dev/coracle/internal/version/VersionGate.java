@@ -84,9 +84,17 @@ public final class VersionGate {
                     "the leader, " + Ids.nameOf(failure.leader())
                             + ", or the member that forwards to it runs an older Coracle");
         }
+        if (needed.isFlagged() && !needed.onDisk() && isAboutMachines(failure.text())) {
+            return refusal(needed, "the leader runs an older Coracle");
+        }
         return failure.certainty() == Failure.Certainty.UNKNOWN
                 ? refusal(needed, "the leader has not confirmed it (" + failure.text() + ")")
                 : failure;
+    }
+
+    /** A leader of release 86047c16 takes every level above 3 for a machine on disk, and blames each member for its own. */
+    private static boolean isAboutMachines(String refusal) {
+        return refusal.contains("has its state machine on the heap") || refusal.contains("(a DiskStateMachine)");
     }
 
     /** Every release reports this kind at once, as a refusal that may be retried. It would not know a new kind. */

@@ -104,7 +104,7 @@ class DiskMachineTest {
         Raft<String, Long, S> raft = start("a", machine);
         // After that the leader appends nothing by itself.
         Cluster.until(
-                "the switch", () -> Internals.engine(raft).replica().required().level() == 4);
+                "the switch", () -> Internals.engine(raft).replica().required().onDisk());
         for (String line : List.of("one", "two")) {
             raft.propose(line).join();
             raft.snapshot().join();
@@ -557,7 +557,7 @@ class DiskMachineTest {
         last.close();
         start("b", new FileJournal());
         Cluster.until(
-                "the switch", () -> Internals.engine(alone).replica().required().level() == 4);
+                "the switch", () -> Internals.engine(alone).replica().required().onDisk());
         alone.snapshot().join();
         assertThat(newestIsCheckpoint("a")).isTrue();
     }
