@@ -78,9 +78,29 @@ public final class StoreMachine implements QueryableStateMachine<Request, Reply>
     }
 
     private void check(Request request) {
+        if (request instanceof Request.Partial partial) {
+            throw refusal(partial);
+        }
         if (request instanceof Request.Begin begin ? clusterId == 0 || begin.clusterId() != clusterId : !isReady()) {
             throw new CommandRefusedException(Cluster.STARTING);
         }
+    }
+
+    private static CommandRefusedException refusal(Request.Partial partial) {
+        return new CommandRefusedException("request: " + partial.unknown()
+                + " is not known to this version of the store; upgrade all members, or send the request without it");
+    }
+
+    /** A leader of a lower level logs what it does not know, and its members apply the rest. So must every other member. */
+    private static Request applicable(Request request, EntryInfo entry) {
+        if (!(request instanceof Request.Partial partial)) {
+            return request;
+        }
+        if (entry.requiredLevel() >= Wire.STRICT_LEVEL) {
+            throw new IllegalStateException("the command of entry " + entry.index() + " has " + partial.unknown()
+                    + ", which is not known to this version of the store; a newer one wrote it, so update this node");
+        }
+        return partial.known();
     }
 
     @Override
@@ -91,7 +111,7 @@ public final class StoreMachine implements QueryableStateMachine<Request, Reply>
     @Override
     public Reply apply(Request request, EntryInfo entry) {
         State before = state;
-        Transition transition = new Transition(before, request, entry);
+        Transition transition = new Transition(before, applicable(request, entry), entry);
         State after = transition.state();
         leases.note(after, transition.timedLeases());
         if (after.clusterId() == before.clusterId()) {
@@ -112,6 +132,9 @@ public final class StoreMachine implements QueryableStateMachine<Request, Reply>
 
     @Override
     public CompletableFuture<Reply> queryAsync(Request request, Duration timeLeft) {
+        if (request instanceof Request.Partial partial) {
+            return CompletableFuture.failedFuture(refusal(partial));
+        }
         Questions answers = questions;
         if (answers == null || !isReady()) {
             return CompletableFuture.failedFuture(new CommandRefusedException(Cluster.STARTING));

@@ -14,6 +14,14 @@ public sealed interface Request {
     /** A request that only reads. */
     sealed interface Question extends Request {}
 
+    /**
+     * A request whose bytes hold more than this version knows. It is only decoded, and never sent.
+     *
+     * @param known the request without what is unknown, as release 86047c16 reads it
+     * @param unknown names the first thing that is unknown
+     */
+    record Partial(Request known, String unknown) implements Request {}
+
     /** Runs a transaction. Replies {@link Reply.Ran}. */
     record Write(Op.Txn txn) implements Command {}
 

@@ -20,6 +20,11 @@ import org.jspecify.annotations.Nullable;
  * mean.
  */
 final class Envelope {
+    static final int KIND = 1;
+    static final int NUMBERS = 2;
+    static final int BYTES = 3;
+    static final int TXN = 4;
+
     long kind;
     final List<Long> numbers = new ArrayList<>();
     final List<ByteString> bytes = new ArrayList<>(0);
@@ -90,13 +95,13 @@ final class Envelope {
     private static final Codec<Envelope> CODEC = new Codec<>(Presence.EXPLICIT) {
         @Override
         protected void write(Envelope message, ProtobufWriter out) throws IOException {
-            out.uint64(1, message.kind);
-            out.uint64s(2, message.numbers);
+            out.uint64(KIND, message.kind);
+            out.uint64s(NUMBERS, message.numbers);
             for (ByteString value : message.bytes) {
-                out.byteString(3, value);
+                out.byteString(BYTES, value);
             }
             if (message.txn != null) {
-                out.message(4, OpFormat.TXN, message.txn);
+                out.message(TXN, OpFormat.TXN, message.txn);
             }
             if (message.result != null) {
                 out.message(5, ResultFormat.TXN, message.result);
@@ -111,10 +116,10 @@ final class Envelope {
             Envelope message = new Envelope();
             for (int number = in.next(); number != 0; number = in.next()) {
                 switch (number) {
-                    case 1 -> message.kind = in.uint64("kind");
-                    case 2 -> in.uint64s(message.numbers, "numbers");
-                    case 3 -> message.bytes.add(in.byteString("bytes"));
-                    case 4 -> message.txn = in.message(OpFormat.TXN, "txn");
+                    case KIND -> message.kind = in.uint64("kind");
+                    case NUMBERS -> in.uint64s(message.numbers, "numbers");
+                    case BYTES -> message.bytes.add(in.byteString("bytes"));
+                    case TXN -> message.txn = in.message(OpFormat.TXN, "txn");
                     case 5 -> message.result = in.message(ResultFormat.TXN, "result");
                     case 6 -> message.events.add(in.message(ResultFormat.EVENT, "events"));
                     default -> in.skip();

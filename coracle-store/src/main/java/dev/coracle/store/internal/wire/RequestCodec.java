@@ -10,27 +10,47 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
-/** Requests as {@link Envelope}s. Logs keep these bytes, so a kind never changes its meaning. */
-final class RequestCodec implements Codec<Request> {
-    private static final int WRITE = 1;
-    private static final int GRANT = 2;
-    private static final int RENEW = 3;
-    private static final int REVOKE = 4;
-    private static final int AGE = 5;
-    private static final int COMPACT = 6;
-    private static final int BEGIN = 7;
-    private static final int SET_LIMITS = 8;
-    private static final int ADVERTISE = 9;
-    private static final int READ = 32;
-    private static final int PAGE = 33;
-    private static final int INSPECT = 34;
-    private static final int STATUS = 35;
-    private static final int AWAIT_TURN = 36;
-    private static final int AWAIT_CHANGES = 37;
+/** Requests as {@link Envelope}s. Logs keep these bytes, so a kind never changes its meaning. See {@link Levels}. */
+final class RequestCodec implements Codec.Leveled<Request> {
+    static final int WRITE = 1;
+    static final int GRANT = 2;
+    static final int RENEW = 3;
+    static final int REVOKE = 4;
+    static final int AGE = 5;
+    static final int COMPACT = 6;
+    static final int BEGIN = 7;
+    static final int SET_LIMITS = 8;
+    static final int ADVERTISE = 9;
+    static final int READ = 32;
+    static final int PAGE = 33;
+    static final int INSPECT = 34;
+    static final int STATUS = 35;
+    static final int AWAIT_TURN = 36;
+    static final int AWAIT_CHANGES = 37;
+
+    private final Schema schema;
+
+    RequestCodec(Schema schema) {
+        this.schema = schema;
+    }
+
+    @Override
+    public int levelOf(Request request) {
+        if (schema.highestLevel() == Levels.FIRST) {
+            return 0;
+        }
+        Envelope message = wrap(request);
+        int level = schema.scan(message.kind, message.encode()).level();
+        return level == Levels.FIRST ? 0 : level;
+    }
 
     @Override
     public byte[] encode(Request request) {
-        return (request instanceof Request.Command command ? wrap(command) : wrap((Request.Question) request)).encode();
+        return wrap(request).encode();
+    }
+
+    private static Envelope wrap(Request request) {
+        return request instanceof Request.Command command ? wrap(command) : wrap((Request.Question) request);
     }
 
     private static Envelope wrap(Request.Command command) {
@@ -82,6 +102,12 @@ final class RequestCodec implements Codec<Request> {
     @Override
     public Request decode(byte[] bytes) {
         Envelope in = Envelope.decode(bytes);
+        Request known = read(in);
+        String unknown = schema.scan(in.kind, bytes).unknown();
+        return unknown == null ? known : new Request.Partial(known, unknown);
+    }
+
+    private static Request read(Envelope in) {
         return switch (in.kind == (int) in.kind ? (int) in.kind : 0) {
             case WRITE -> new Request.Write(in.present(in.txn, "transaction"));
             case GRANT -> new Request.Grant(in.number(0), in.number(1));

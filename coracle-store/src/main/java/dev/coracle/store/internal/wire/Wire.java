@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The codecs of the store's state machine, and the limit on a request. */
 public final class Wire {
-    public static final Codec<Request> REQUESTS = new RequestCodec();
+    public static final Codec<Request> REQUESTS = new RequestCodec(Levels.schema());
     public static final Codec<Reply> REPLIES = new ReplyCodec();
 
     /** The size of a transaction at most, as in etcd. */
@@ -20,6 +20,9 @@ public final class Wire {
 
     /** The same with room for the envelope. */
     public static final int MAX_ENTRY_BYTES = MAX_REQUEST_BYTES + 1024;
+
+    /** The first level whose leaders log nothing that they do not know. */
+    public static final int STRICT_LEVEL = 5;
 
     private Wire() {}
 

@@ -92,6 +92,11 @@ class WireTest {
         return out.toByteArray();
     }
 
+    private static Request known(byte[] bytes) {
+        Request request = Wire.REQUESTS.decode(bytes);
+        return request instanceof Request.Partial partial ? partial.known() : request;
+    }
+
     private static State restore(byte[] snapshot) throws IOException {
         return SnapshotFormat.read(new ByteArrayInputStream(snapshot));
     }
@@ -139,7 +144,7 @@ class WireTest {
                 byte[] sound = Wire.REQUESTS.encode(requests.get(step % requests.size()));
                 Request request;
                 try {
-                    request = Wire.REQUESTS.decode(mutations.random().nextBoolean() ? sound : mutations.mutated(sound));
+                    request = known(mutations.random().nextBoolean() ? sound : mutations.mutated(sound));
                 } catch (IllegalArgumentException refused) {
                     continue;
                 }
@@ -181,7 +186,7 @@ class WireTest {
         Op.Txn txn = Op.all(Op.put("deep", ""));
         for (int depth = 2; depth <= 300; depth++) {
             txn = Op.all(txn);
-            Reply reply = store.apply(Wire.REQUESTS.decode(Wire.REQUESTS.encode(new Request.Write(txn))));
+            Reply reply = store.apply(known(Wire.REQUESTS.encode(new Request.Write(txn))));
             assertThat(Wire.REPLIES.decode(Wire.REPLIES.encode(reply)))
                     .isInstanceOf(depth <= 128 ? Reply.Ran.class : Reply.Refused.class);
         }

@@ -1,0 +1,57 @@
+package dev.coracle.store.internal.wire;
+
+import static dev.coracle.store.internal.wire.Envelope.BYTES;
+import static dev.coracle.store.internal.wire.Envelope.NUMBERS;
+import static dev.coracle.store.internal.wire.Envelope.TXN;
+import static dev.coracle.store.internal.wire.Schema.ANY;
+import static dev.coracle.store.internal.wire.Schema.Field.constant;
+import static dev.coracle.store.internal.wire.Schema.Field.nested;
+import static dev.coracle.store.internal.wire.Schema.Field.value;
+import static dev.coracle.store.internal.wire.Schema.Field.values;
+
+/**
+ * Every kind of request, field and constant of the store, under the level of Coracle that introduced it. Members refuse what
+ * is missing here, and a command is sent only after the cluster requires the highest level of what is in it.
+ *
+ * <p>A released level never changes. Add news at the end, after {@code .level(N)} with a level that no release states yet.
+ * docs/internals/design-decisions.md has the rules, also those for questions and for applying commands.
+ */
+final class Levels {
+    /** The level of the first store, release 86047c16. Every member of a store has it, so it is never required. */
+    static final int FIRST = 3;
+
+    private Levels() {}
+
+    static Schema schema() {
+        return new Schema()
+                .level(FIRST)
+                .request(RequestCodec.WRITE, "Write", nested(TXN, 1, "TxnRequest"))
+                .request(RequestCodec.GRANT, "Grant", values(NUMBERS, 2))
+                .request(RequestCodec.RENEW, "Renew", value(NUMBERS))
+                .request(RequestCodec.REVOKE, "Revoke", value(NUMBERS))
+                .request(RequestCodec.AGE, "Age", values(NUMBERS, ANY))
+                .request(RequestCodec.COMPACT, "Compact", value(NUMBERS))
+                .request(RequestCodec.BEGIN, "Begin", value(NUMBERS))
+                .request(RequestCodec.SET_LIMITS, "SetLimits", values(NUMBERS, 2))
+                .request(RequestCodec.ADVERTISE, "Advertise", values(NUMBERS, ANY), value(BYTES))
+                .request(RequestCodec.READ, "Read", nested(TXN, 1, "TxnRequest"))
+                .request(RequestCodec.PAGE, "Page", nested(TXN, 1, "PageRequest"))
+                .request(RequestCodec.INSPECT, "Inspect", values(NUMBERS, 2))
+                .request(RequestCodec.STATUS, "Status")
+                .request(RequestCodec.AWAIT_TURN, "AwaitTurn", value(NUMBERS), values(BYTES, 3))
+                .request(RequestCodec.AWAIT_CHANGES, "AwaitChanges", values(NUMBERS, 3), values(BYTES, 2))
+                .message("PageRequest", nested(2, 1, "RequestOp"))
+                .message("TxnRequest", nested(1, ANY, "Compare"))
+                .message("TxnRequest", nested(2, ANY, "RequestOp"), nested(3, ANY, "RequestOp"))
+                .message("Compare", constant(1, 4), constant(2, 5), value(3), value(64))
+                .message("Compare", value(4), value(5), value(6), value(7), value(8))
+                .message("RequestOp", nested(1, 1, "RangeRequest"), nested(2, 1, "PutRequest"))
+                .message("RequestOp", nested(3, 1, "DeleteRangeRequest"), nested(4, 1, "TxnRequest"))
+                .message("RequestOp", nested(1000, 1, "AddRequest"))
+                .message("RangeRequest", value(1), value(2), value(3), value(4), constant(5, 3), constant(6, 5))
+                .message("RangeRequest", value(8), value(9), value(10), value(11), value(12), value(13))
+                .message("PutRequest", value(1), value(2), value(3), value(4), value(5), value(6), value(1000))
+                .message("DeleteRangeRequest", value(1), value(2), value(3))
+                .message("AddRequest", value(1), value(2));
+    }
+}
