@@ -20,7 +20,6 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -60,7 +59,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
         private int maxEntryBytes = 1 << 20;
         private long maxPendingBytes = 64 << 20;
         private Consumer<? super C> commandCheck = command -> {};
-        private Function<C, Version> needs = command -> Version.NONE;
+        private ToIntFunction<? super C> commandVersion = command -> 0;
 
         private Builder(Codec<C> commands, Codec<R> results) {
             this.commands = Objects.requireNonNull(commands, "commands");
@@ -156,8 +155,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
          * be newer than the leader, which cannot know what a newer command needs.
          */
         public Builder<C, R> commandVersion(ToIntFunction<? super C> value) {
-            Objects.requireNonNull(value, "commandVersion");
-            needs = command -> Version.needed(0, value.applyAsInt(command));
+            commandVersion = Objects.requireNonNull(value, "commandVersion");
             return this;
         }
 
@@ -195,12 +193,14 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
                 world.networks().caller(builder.credentials, builder.kind.toString()),
                 world.threads().worker("coracle-client"),
                 world.threads().dependents());
+        Codec<C> codec = builder.commands;
+        ToIntFunction<? super C> commandVersion = builder.commandVersion;
         commands = new CommandSender<>(
                 new CommandSender.Options<>(
-                        builder.commands,
+                        codec,
                         ResultUnwrapper.around(builder.results, route.cluster()),
                         builder.commandCheck,
-                        builder.needs,
+                        command -> Version.needed(command, codec, 0, commandVersion.applyAsInt(command)),
                         NativeFormat.INSTANCE,
                         world.random()::nextLong,
                         builder.maxEntryBytes,
