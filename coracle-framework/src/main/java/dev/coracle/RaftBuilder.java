@@ -6,6 +6,7 @@ import dev.coracle.internal.base.HostAndPort;
 import dev.coracle.internal.member.Engine;
 import dev.coracle.internal.settings.EntryName;
 import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.world.RealThreads;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.StorageObserver;
 import io.grpc.ChannelCredentials;
@@ -578,13 +579,7 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
      * @throws StorageException if the disk fails, or what is on it is damaged
      */
     public Raft<C, R, S> start() throws StartException, StorageException {
-        World world = World.real();
-        Raft<C, R, S> started = start(world);
-        if (!settings.daemonThreads) {
-            // One thread that is no daemon keeps the process; those that work need not be changed for it.
-            world.threads().runToEnd("coracle-" + Long.toUnsignedString(started.id()), started.engine()::awaitStopped);
-        }
-        return started;
+        return start(World.real());
     }
 
     /**
@@ -595,7 +590,12 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
      * @throws StorageException if the disk fails, or what is on it is damaged
      */
     public Raft<C, R, S> start(World world) throws StartException, StorageException {
-        return start(world, settings.machine);
+        Raft<C, R, S> started = start(world, settings.machine);
+        if (!settings.daemonThreads && world.threads() instanceof RealThreads) {
+            // One thread that is no daemon keeps the process; those that work need not be changed for it.
+            world.threads().runToEnd("coracle-" + Long.toUnsignedString(started.id()), started.engine()::awaitStopped);
+        }
+        return started;
     }
 
     /**
