@@ -5,6 +5,7 @@ import dev.coracle.Network;
 import dev.coracle.StartException;
 import dev.coracle.StateMachine;
 import dev.coracle.StopReason;
+import dev.coracle.WarningSource;
 import dev.coracle.World;
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.application.MachineUse;
@@ -234,7 +235,10 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
                         replica.skips()::warnings,
                         replica.snapshotGuard()::warnings,
                         protocol::warnings,
-                        certificate::warnings),
+                        certificate::warnings,
+                        settings.machine instanceof WarningSource source ? source::warnings : List::of),
+                world.threads().heap(),
+                replica::sessionBytes,
                 timing,
                 settings.version());
         reports = new ReportCollector(status, network, worker, timer, timing);

@@ -110,6 +110,11 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
         return hash;
     }
 
+    /** What the client sessions count against their limit. Other threads than the applier's may see an earlier value. */
+    public long sessionBytes() {
+        return sessions.bytes();
+    }
+
     public SkippedEntries skips() {
         return skips;
     }

@@ -1,5 +1,6 @@
 package dev.coracle.internal.status;
 
+import dev.coracle.Heap;
 import dev.coracle.Member;
 import dev.coracle.MemberReport;
 import dev.coracle.RaftStatus;
@@ -16,6 +17,7 @@ import dev.coracle.raft.Status;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -27,6 +29,8 @@ public final class LocalStatus {
     private final ActivityCounters counters;
     private final TransferTracker transfers;
     private final List<Supplier<List<String>>> warnings;
+    private final Heap heap;
+    private final LongSupplier sessionBytes;
     private final Timing timing;
     private final Version stated;
 
@@ -37,6 +41,8 @@ public final class LocalStatus {
             ActivityCounters counters,
             TransferTracker transfers,
             List<Supplier<List<String>>> warnings,
+            Heap heap,
+            LongSupplier sessionBytes,
             Timing timing,
             Version stated) {
         this.node = node;
@@ -45,6 +51,8 @@ public final class LocalStatus {
         this.counters = counters;
         this.transfers = transfers;
         this.warnings = warnings;
+        this.heap = heap;
+        this.sessionBytes = sessionBytes;
         this.timing = timing;
         this.stated = stated;
     }
