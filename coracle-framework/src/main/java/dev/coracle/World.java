@@ -64,6 +64,15 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
         Executor dependents();
 
         /**
+         * The same threads, but with {@link #dependents} that the application's callbacks do not share. For the member or
+         * client of a library, such as the store, whose own steps must not wait for those. By default these threads, as suits
+         * a simulation.
+         */
+        default Threads reserved() {
+            return this;
+        }
+
+        /**
          * Waits until a future is done, for a start or an end. Called by the thread that starts or closes a member.
          *
          * @throws InterruptedException if the thread is not to wait any longer
@@ -89,6 +98,21 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
 
         /** Does something after a while. Nothing is done after the end. */
         void schedule(Runnable task, long delayNanos);
+
+        /**
+         * Does something after each period until the end, whatever it throws. The machine's workers need no memory for that,
+         * so the task runs again after a full heap.
+         *
+         * @param periodNanos greater than 0
+         */
+        default void repeat(Runnable task, long periodNanos) {
+            schedule(
+                    () -> {
+                        repeat(task, periodNanos);
+                        task.run();
+                    },
+                    periodNanos);
+        }
 
         /** Ends; what is under way is finished. */
         @Override

@@ -133,6 +133,7 @@ record Rules(String root) {
         List<String> outside = List.of(
                 root + ".internal.world.RealClock",
                 root + ".internal.world.RealThreads",
+                root + ".internal.world.RealWorker",
                 root + ".internal.future.Promise",
                 root + ".internal.world.CallbackPool",
                 root + ".internal.application.InitialStates",

@@ -127,8 +127,9 @@ public final class CallbackDispatcher implements Executor {
     }
 
     private void drain() {
-        List<Promise<?>> batch = new ArrayList<>();
+        // Before anything that may run out of memory: while the stack is not empty, nobody starts another task.
         Promise<?> promise = newest.getAndSet(null);
+        List<Promise<?>> batch = new ArrayList<>();
         while (promise != null) {
             batch.add(promise);
             Promise<?> previous = promise.previous;

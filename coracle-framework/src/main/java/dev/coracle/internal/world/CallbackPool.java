@@ -3,7 +3,6 @@ package dev.coracle.internal.world;
 import dev.coracle.World;
 import dev.coracle.node.transport.DaemonThreads;
 import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ForkJoinTask;
@@ -28,13 +27,10 @@ final class CallbackPool implements Executor {
 
     private final Pool pool;
     private final World.Worker watcher;
-    private final Executor spare = new ThreadPoolExecutor(
-            0,
-            MAX_SPARE_THREADS,
-            10,
-            TimeUnit.SECONDS,
-            new SynchronousQueue<>(),
-            DaemonThreads.shared("coracle-callback-spare"));
+    private final Executor spare;
+
+    /** The tasks that a check has taken from the pool. Each stays until it is passed on, in case memory runs out. Confined to the watcher. */
+    private final ArrayList<@Nullable ForkJoinTask<?>> waiting = new ArrayList<>();
 
     /** Whether a check is scheduled. One follows every task that enters the pool. */
     private final AtomicBoolean checkScheduled = new AtomicBoolean();
@@ -46,39 +42,42 @@ final class CallbackPool implements Executor {
         /** The most that a fork-join pool allows, and its default. */
         private static final int MAX_THREADS = 0x7fff;
 
-        Pool(int threads) {
+        Pool(String name, int threads) {
             // Idle threads end one after the other, each after this time.
-            super(threads, Pool::newThread, null, true, 0, MAX_THREADS, 1, null, 1, TimeUnit.SECONDS);
+            super(threads, pool -> newThread(pool, name), null, true, 0, MAX_THREADS, 1, null, 1, TimeUnit.SECONDS);
         }
 
         /** A fork-join thread always inherits its creator's thread-local values, so a thread without any creates it. */
-        private static @Nullable ForkJoinWorkerThread newThread(ForkJoinPool pool) {
+        private static @Nullable ForkJoinWorkerThread newThread(ForkJoinPool pool, String name) {
             AtomicReference<@Nullable ForkJoinWorkerThread> created = new AtomicReference<>();
             Semaphore done = new Semaphore(0);
             Runnable create = () -> {
                 try {
                     ForkJoinWorkerThread thread = defaultForkJoinWorkerThreadFactory.newThread(pool);
-                    thread.setName("coracle-callback");
+                    thread.setName(name);
                     created.set(thread);
                 } finally {
                     done.release();
                 }
             };
-            DaemonThreads.shared("coracle-callback-starter").newThread(create).start();
+            DaemonThreads.shared(name + "-starter").newThread(create).start();
             done.acquireUninterruptibly();
             return created.get();
         }
 
-        List<ForkJoinTask<?>> drain() {
-            List<ForkJoinTask<?>> waiting = new ArrayList<>();
+        @SuppressWarnings("NonApiType") // Only an ArrayList can reserve room.
+        void drain(ArrayList<@Nullable ForkJoinTask<?>> waiting) {
+            // A task would be lost if the list failed to grow for it.
+            waiting.ensureCapacity(waiting.size() + 2 * (int) (getQueuedSubmissionCount() + getQueuedTaskCount()));
             drainTasksTo(waiting);
-            return waiting;
         }
     }
 
-    CallbackPool(int threads, World.Worker watcher) {
-        this.pool = new Pool(threads);
+    CallbackPool(String name, int threads, World.Worker watcher) {
+        this.pool = new Pool(name, threads);
         this.watcher = watcher;
+        spare = new ThreadPoolExecutor(
+                0, MAX_SPARE_THREADS, 10, TimeUnit.SECONDS, new SynchronousQueue<>(), DaemonThreads.shared(name + "-spare"));
     }
 
     @Override
@@ -93,25 +92,35 @@ final class CallbackPool implements Executor {
 
     private void scheduleCheck() {
         if (!checkScheduled.get() && checkScheduled.compareAndSet(false, true)) {
-            watcher.schedule(this::check, CHECK_NANOS);
+            try {
+                watcher.schedule(this::check, CHECK_NANOS);
+            } catch (OutOfMemoryError noMemory) {
+                // The next task tries again.
+                checkScheduled.set(false);
+            }
         }
     }
 
     private void check() {
         checkScheduled.set(false);
-        List<ForkJoinTask<?>> waiting = pool.drain();
+        pool.drain(waiting);
         if (waiting.isEmpty()) {
             return;
         }
         blocked = true;
         scheduleCheck();
         boolean spareAvailable = true;
-        for (ForkJoinTask<?> task : waiting) {
-            spareAvailable = spareAvailable && maybeRunOnSpare(task::quietlyInvoke);
-            if (!spareAvailable) {
-                pool.execute(task);
+        for (int i = 0; i < waiting.size(); i++) {
+            ForkJoinTask<?> task = waiting.get(i);
+            if (task != null) {
+                spareAvailable = spareAvailable && maybeRunOnSpare(task::quietlyInvoke);
+                if (!spareAvailable) {
+                    pool.execute(task);
+                }
+                waiting.set(i, null);
             }
         }
+        waiting.clear();
         if (spareAvailable) {
             pool.execute(this::probe);
         } else {

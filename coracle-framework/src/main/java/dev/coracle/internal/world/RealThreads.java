@@ -12,8 +12,6 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -24,16 +22,27 @@ import org.slf4j.LoggerFactory;
 public final class RealThreads implements World.Threads {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
+    private static final World.Worker WATCHER = sharedWorker("coracle-callback-watcher");
+    private static final int POOL_THREADS = Math.max(2, Runtime.getRuntime().availableProcessors() - 1);
+
     /** Shared by all members and clients of the process, since callbacks may still run after these are closed. */
-    private static final Executor CALLBACKS = new CallbackPool(
-            Math.max(2, Runtime.getRuntime().availableProcessors() - 1), sharedWorker("coracle-callback-watcher"));
+    private static final Executor CALLBACKS = new CallbackPool("coracle-callback", POOL_THREADS, WATCHER);
+
+    private static final RealThreads RESERVED = new RealThreads(new CallbackPool("coracle-step", POOL_THREADS, WATCHER));
+
+    private final Executor dependents;
+
+    public RealThreads() {
+        this(CALLBACKS);
+    }
+
+    private RealThreads(Executor dependents) {
+        this.dependents = dependents;
+    }
 
     /** A worker for the whole process. Nobody closes it, so it has a thread only while it has tasks. */
     public static World.Worker sharedWorker(String name) {
-        RealWorker worker = new RealWorker(DaemonThreads.shared(name), logging(name));
-        worker.executor.setKeepAliveTime(1, TimeUnit.SECONDS);
-        worker.executor.allowCoreThreadTimeOut(true);
-        return worker;
+        return new RealWorker(DaemonThreads.shared(name), TimeUnit.SECONDS.toNanos(1), logging(name));
     }
 
     private static Consumer<Throwable> logging(String name) {
@@ -62,7 +71,7 @@ public final class RealThreads implements World.Threads {
             thread.setDaemon(true);
             return thread;
         };
-        return new RealWorker(daemons, onError);
+        return new RealWorker(daemons, RealWorker.FOREVER_NANOS, onError);
     }
 
     @Override
@@ -75,7 +84,12 @@ public final class RealThreads implements World.Threads {
 
     @Override
     public Executor dependents() {
-        return CALLBACKS;
+        return dependents;
+    }
+
+    @Override
+    public World.Threads reserved() {
+        return RESERVED;
     }
 
     @Override
@@ -84,45 +98,6 @@ public final class RealThreads implements World.Threads {
             future.get();
         } catch (ExecutionException | CancellationException e) {
             // The caller inspects the outcome.
-        }
-    }
-
-    private static final class RealWorker implements World.Worker {
-        private final ScheduledThreadPoolExecutor executor;
-        private final Consumer<Throwable> onError;
-
-        RealWorker(ThreadFactory threads, Consumer<Throwable> onError) {
-            this.onError = onError;
-            executor = new ScheduledThreadPoolExecutor(1, threads);
-            executor.setRemoveOnCancelPolicy(true);
-            executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
-        }
-
-        @Override
-        public void execute(Runnable task) {
-            schedule(task, 0);
-        }
-
-        @Override
-        public void schedule(Runnable task, long delayNanos) {
-            try {
-                var unused = executor.schedule(() -> run(task), delayNanos, TimeUnit.NANOSECONDS);
-            } catch (RejectedExecutionException e) {
-                // The worker is closed.
-            }
-        }
-
-        private void run(Runnable task) {
-            try {
-                task.run();
-            } catch (Throwable thrown) {
-                onError.accept(thrown);
-            }
-        }
-
-        @Override
-        public void close() {
-            executor.shutdown();
         }
     }
 }

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Timeout;
 class CallbackPoolTest {
     private final BlockingQueue<Runnable> checks = new LinkedBlockingQueue<>();
 
-    private final CallbackPool pool = new CallbackPool(1, new World.Worker() {
+    private final CallbackPool pool = new CallbackPool("coracle-callback", 1, new World.Worker() {
         @Override
         public void execute(Runnable task) {
             checks.add(task);
