@@ -26,6 +26,11 @@ public interface Election {
      * Waits until this process leads, and runs a task on the calling thread. If leadership is lost, the thread is interrupted,
      * and campaigns again when the task has ended. If the task ends while it leads, this resigns and returns, or throws what
      * the task threw.
+     *
+     * <p>The application's own interrupt ends this call. After a loss, that is recognized only as a second interrupt: the task
+     * throws {@link InterruptedException} and the thread's flag is set as well. So a task should let the exception pass, and
+     * not set the flag itself. Two interrupts that the task has not taken count as one, and the call then campaigns again; to
+     * end it for certain, close the store or let the task return at once.
      */
     void runWhileLeader(String value, Task task) throws InterruptedException;
 

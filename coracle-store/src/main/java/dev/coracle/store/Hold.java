@@ -7,7 +7,7 @@ import java.util.concurrent.CompletableFuture;
  * renew its lease for too long. Any thread may use it.
  *
  * <p>Two holds of one lock are never valid at once, unless a clock jumps or stands still, or somebody deletes the key, revokes
- * the lease or restores a backup. But a thread can pause right after {@link #isValid}. <b>Only the token protects a
+ * the lease, restores a backup or recovers a cluster that has lost its majority. But a thread can pause right after {@link #isValid}. <b>Only the token protects a
  * resource.</b>
  */
 public interface Hold extends AutoCloseable {

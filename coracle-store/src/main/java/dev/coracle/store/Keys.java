@@ -12,7 +12,8 @@ import java.util.function.Consumer;
  * the same time take effect in any order.
  *
  * <p>Futures end within the request timeout. They fail with a {@link StoreException} if the store refuses, and with a {@link
- * RaftException} if the cluster fails.
+ * RaftException} if the cluster fails. Their callbacks run on Coracle's pool, and may block. That delays other callbacks and the
+ * futures derived from them, but neither the store nor {@code get}, {@code join} and {@code isDone} of these futures.
  */
 public interface Keys {
     /**

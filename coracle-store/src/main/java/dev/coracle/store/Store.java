@@ -13,6 +13,7 @@ import dev.coracle.store.internal.client.RemoteCluster;
 import dev.coracle.store.internal.facade.DefaultStore;
 import dev.coracle.store.internal.member.StoreMachine;
 import dev.coracle.store.internal.member.StoreMember;
+import dev.coracle.store.internal.model.Names;
 import dev.coracle.store.internal.model.Reply;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.wire.Wire;
@@ -35,7 +36,8 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>Structures need not be created, and getting one asks nobody. Names have 1 to 1,024 characters. A lock and an election of
- * the same name are the same thing.
+ * the same name are the same thing. In keys, names are escaped so that structures stay apart: {@code %}, {@code /} and {@code :}
+ * become {@code %25}, {@code %2F} and {@code %3A}. Only {@link #lockAt} and {@link #electionAt} take a name as it is.
  */
 public interface Store extends AutoCloseable {
     /** Collects the settings of a store that do not belong to its member or client. */
@@ -87,9 +89,8 @@ public interface Store extends AutoCloseable {
                     Raft.builder(machine, Wire.REQUESTS, Wire.REPLIES).requestTimeout(requestTimeout);
             member.accept(builder);
             machine.configure(builder);
-            // Only start() keeps the process alive if the member's threads are no daemons.
-            return open(
-                    new StoreMember(world == null ? builder.start() : builder.start(actual), machine, actual), actual);
+            World own = reserved(actual);
+            return open(new StoreMember(builder.start(own), machine, own), actual);
         }
 
         /**
@@ -103,7 +104,12 @@ public interface Store extends AutoCloseable {
                     RaftClient.builder(Wire.REQUESTS, Wire.REPLIES).requestTimeout(requestTimeout);
             client.accept(builder);
             builder.kind(ClusterKind.STORE).maxEntryBytes(Wire.MAX_ENTRY_BYTES).callbackExecutor(Runnable::run);
-            return open(new RemoteCluster(builder.open(actual)), actual);
+            return open(new RemoteCluster(builder.open(reserved(actual))), actual);
+        }
+
+        /** The world of the member or the client, whose futures must not wait behind the application's callbacks. */
+        private static World reserved(World world) {
+            return new World(world.clock(), world.disk(), world.random(), world.threads().reserved(), world.networks());
         }
 
         private Store open(Cluster cluster, World actual) {
@@ -131,16 +137,47 @@ public interface Store extends AutoCloseable {
         return builder().connect(client -> client.addresses(addresses));
     }
 
-    /** The lock of a name. Its keys are below {@code name/}, where {@code etcdctl lock} queues too. */
+    /**
+     * The lock of a name. Its keys are below {@code name/}, with the name escaped. So {@code etcdctl lock} queues for the same
+     * lock only if the name has no {@code %}, {@code /} or {@code :}; see {@link #lockAt}.
+     */
     FencedLock lock(String name);
 
-    /** The election of a name. */
+    /**
+     * The lock that etcd's clients know by this name. Its keys are below {@code name/}, with the name as it is. As in etcd, every
+     * key there queues for it: {@code lockAt("a")} also waits for the holders of {@code lockAt("a/b")}, and for the entries of a
+     * map if it is called {@code map:name}.
+     *
+     * @throws UnsupportedOperationException by default, if the name would have to be escaped; never in Coracle's own stores
+     */
+    default FencedLock lockAt(String name) {
+        return lock(requirePlain(name));
+    }
+
+    /** The election of a name, with the keys of {@link #lock}. */
     Election election(String name);
 
-    /** The map of a name. Its keys are below {@code map:name/}. */
+    /**
+     * The election that etcd's clients know by this name, with the keys of {@link #lockAt}.
+     *
+     * @throws UnsupportedOperationException by default, if the name would have to be escaped; never in Coracle's own stores
+     */
+    default Election electionAt(String name) {
+        return election(requirePlain(name));
+    }
+
+    private String requirePlain(String name) {
+        if (!Names.escape(name).equals(name)) {
+            throw new UnsupportedOperationException("name: " + name + " has a %, / or :, which " + getClass().getName()
+                    + " would escape; it must implement lockAt and electionAt");
+        }
+        return name;
+    }
+
+    /** The map of a name. An entry has the key {@code map:name/key}, with the name escaped and the entry's key as it is. */
     <V> StoreMap<V> map(String name, Codec<V> values);
 
-    /** The counter of a name. Its key is {@code counter:name}. */
+    /** The counter of a name. Its key is {@code counter:name}, with the name escaped, and its value is decimal text. */
     Counter counter(String name);
 
     /** The keys and leases themselves. */

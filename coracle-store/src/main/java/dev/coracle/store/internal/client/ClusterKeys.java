@@ -17,21 +17,39 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
-/** The implementation of {@link Keys}. */
+/** The implementation of {@link Keys}, once for the application and once for the structures. */
 public final class ClusterKeys implements Keys {
     private final Requests requests;
     private final Watches watches;
+    private final boolean forApplication;
 
-    public ClusterKeys(Requests requests, Watches watches) {
+    private ClusterKeys(Requests requests, Watches watches, boolean forApplication) {
         this.requests = requests;
         this.watches = watches;
+        this.forApplication = forApplication;
+    }
+
+    /** Keys whose futures may get callbacks that block. */
+    public static Keys forApplication(Requests requests, Watches watches) {
+        return new ClusterKeys(requests, watches, true);
+    }
+
+    /** Keys whose futures complete on the store's own threads. */
+    public static Keys forStructures(Requests requests, Watches watches) {
+        return new ClusterKeys(requests, watches, false);
+    }
+
+    private <T, R> CompletableFuture<R> result(CompletableFuture<T> reply, Function<T, R> function) {
+        CompletableFuture<R> result = requests.scheduler().map(reply, function);
+        return forApplication ? requests.scheduler().forApplication(result) : result;
     }
 
     @Override
     public CompletableFuture<Result.Get> get(Op.Get get) {
         return get.sort() == Op.Get.Sort.KEY && !get.descending()
-                ? PagedRead.of(requests, get).thenApply(PagedRead.Content::result)
+                ? result(PagedRead.of(requests, get), PagedRead.Content::result)
                 : only(requests.ask(new Request.Read(Op.all(get))), Result.Get.class);
     }
 
@@ -53,8 +71,7 @@ public final class ClusterKeys implements Keys {
         } catch (StoreException refusal) {
             return CompletableFuture.failedFuture(refusal);
         }
-        return (Validation.mayWrite(txn) ? write(txn) : requests.ask(new Request.Read(txn)))
-                .thenApply(reply -> ((Reply.Ran) reply).result());
+        return result(Validation.mayWrite(txn) ? write(txn) : requests.ask(new Request.Read(txn)), reply -> ((Reply.Ran) reply).result());
     }
 
     private CompletableFuture<Reply> write(Op.Txn txn) {
@@ -65,34 +82,34 @@ public final class ClusterKeys implements Keys {
         return requests.once(command, requests.timeout());
     }
 
-    private static <T extends Result> CompletableFuture<T> only(CompletableFuture<Reply> ran, Class<T> type) {
-        return ran.thenApply(
+    private <T extends Result> CompletableFuture<T> only(CompletableFuture<Reply> ran, Class<T> type) {
+        return result(ran, 
                 reply -> type.cast(((Reply.Ran) reply).result().results().get(0)));
     }
 
     @Override
     public CompletableFuture<Long> compact(long revision) {
-        return once(new Request.Compact(revision)).thenApply(ClusterKeys::revisionOf);
+        return result(once(new Request.Compact(revision)), ClusterKeys::revisionOf);
     }
 
     @Override
     public CompletableFuture<Lease> grant(Duration ttl) {
-        return once(new Request.Grant(0, Validation.ttlMillis("ttl", ttl))).thenApply(ClusterKeys::leaseOf);
+        return result(once(new Request.Grant(0, Validation.ttlMillis("ttl", ttl))), ClusterKeys::leaseOf);
     }
 
     @Override
     public CompletableFuture<Lease> renew(long lease) {
-        return once(new Request.Renew(lease)).thenApply(ClusterKeys::leaseOf);
+        return result(once(new Request.Renew(lease)), ClusterKeys::leaseOf);
     }
 
     @Override
     public CompletableFuture<Long> revoke(long lease) {
-        return once(new Request.Revoke(lease)).thenApply(ClusterKeys::revisionOf);
+        return result(once(new Request.Revoke(lease)), ClusterKeys::revisionOf);
     }
 
     @Override
     public CompletableFuture<Lease> lease(long lease) {
-        return requests.ask(new Request.Inspect(lease, true)).thenApply(ClusterKeys::leaseOf);
+        return result(requests.ask(new Request.Inspect(lease, true)), ClusterKeys::leaseOf);
     }
 
     private static long revisionOf(Reply reply) {

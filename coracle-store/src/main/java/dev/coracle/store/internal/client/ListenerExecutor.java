@@ -1,17 +1,28 @@
 package dev.coracle.store.internal.client;
 
 import java.util.ArrayDeque;
+import java.util.LinkedList;
+import java.util.Queue;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Runs the steps of watches on a limited number of the callback threads, so that listeners that block leave threads for the
- * requests that they may be waiting for. Its queue has at most one step of each watch.
+ * application's other callbacks. Its queue has at most one step of each watch.
  */
 final class ListenerExecutor implements Executor {
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+
     static final int MAX_THREADS = 64;
 
     private final Executor callbacks;
-    private final ArrayDeque<Runnable> waiting = new ArrayDeque<>();
+
+    /** Not an {@code ArrayDeque}, which loses its content if it fails to grow. */
+    @SuppressWarnings("JdkObsolete")
+    private final Queue<Runnable> waiting = new LinkedList<>();
+
     private int running;
 
     ListenerExecutor(Executor callbacks) {
@@ -23,27 +34,37 @@ final class ListenerExecutor implements Executor {
         if (running == MAX_THREADS) {
             waiting.add(step);
         } else {
-            running++;
             start(step);
+            running++;
         }
     }
 
-    private void start(Runnable step) {
+    private void start(Runnable first) {
+        // The thread goes on with the waiting steps itself, since starting another task may fail for lack of memory.
         callbacks.execute(() -> {
-            try {
-                step.run();
-            } finally {
-                startNext();
+            for (Runnable step = first; step != null; step = next()) {
+                try {
+                    step.run();
+                } catch (Throwable thrown) {
+                    failed(thrown);
+                }
             }
         });
     }
 
-    private synchronized void startNext() {
+    private static void failed(Throwable thrown) {
+        try {
+            LOG.error("a step of a watch has failed", thrown);
+        } catch (OutOfMemoryError unreported) {
+            // The other watches must go on.
+        }
+    }
+
+    private synchronized @Nullable Runnable next() {
         Runnable next = waiting.poll();
         if (next == null) {
             running--;
-        } else {
-            start(next);
         }
+        return next;
     }
 }

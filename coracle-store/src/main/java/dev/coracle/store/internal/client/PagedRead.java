@@ -40,7 +40,7 @@ public final class PagedRead {
     }
 
     private void fetch(Op.Get rest) {
-        var unused = requests.ask(new Request.Page(rest)).whenComplete((reply, failure) -> {
+        requests.scheduler().whenDone(requests.ask(new Request.Page(rest)), (reply, failure) -> {
             if (failure == null) {
                 onPage((Reply.Ran) reply);
             } else if (Failures.is(StoreException.Kind.COMPACTED, failure)
@@ -52,7 +52,7 @@ public final class PagedRead {
             } else {
                 outcome.completeExceptionally(failure);
             }
-        });
+        }, Scheduler.failing(outcome));
     }
 
     private void onPage(Reply.Ran reply) {

@@ -1,7 +1,6 @@
 package dev.coracle.store.internal.client;
 
 import dev.coracle.RaftException;
-import dev.coracle.store.Store;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.internal.model.Reply;
 import dev.coracle.store.internal.model.Request;
@@ -19,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * into {@link StoreException}s. Thread-safe.
  */
 public final class Requests {
-    private static final Logger LOG = LoggerFactory.getLogger(Store.class);
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
     private static final long WARNING_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
@@ -37,13 +36,18 @@ public final class Requests {
         this.cluster = cluster;
         this.scheduler = scheduler;
         this.timeout = timeout;
-        sessions = new SessionPool(cluster);
+        sessions = new SessionPool(cluster, scheduler, timeout);
         polls = new Polls(cluster, this);
         nextWarningNanos = new AtomicLong(scheduler.nanoTime());
     }
 
     public Duration timeout() {
         return timeout;
+    }
+
+    /** For the steps that follow these requests. */
+    public Scheduler scheduler() {
+        return scheduler;
     }
 
     /** Proposes a command in a session, which repeats it as needed and applies it once. */
@@ -56,6 +60,11 @@ public final class Requests {
         return send(command, limit, requests, timeLeft -> cluster.propose(command, timeLeft.get()));
     }
 
+    /** Proposes a command that does no harm twice, such as a renewal. It needs no session, and yet follows a change of leader. */
+    public CompletableFuture<Reply> repeat(Request.Command command, Duration limit) {
+        return send(command, limit, requests, timeLeft -> Resender.send(cluster, scheduler, command, timeLeft.get()));
+    }
+
     public CompletableFuture<Reply> ask(Request.Question question) {
         return send(question, timeout, requests, timeLeft -> cluster.ask(question, timeLeft.get()));
     }
@@ -64,7 +73,10 @@ public final class Requests {
         return polls;
     }
 
-    /** Runs a task after a pause, and returns true, if the request that has failed is worth repeating. */
+    /**
+     * Runs a task after a pause, and returns true, if the request that has failed is worth repeating. If the task throws, it is
+     * run again.
+     */
     public boolean maybeRetry(Throwable failure, Runnable again) {
         boolean worthIt = !hasStopped() && Failures.isTemporary(failure);
         if (worthIt) {
@@ -113,7 +125,11 @@ public final class Requests {
 
     private CompletableFuture<Reply> begin(Sender sender, Duration limit) {
         CompletableFuture<Reply> outcome = new CompletableFuture<>();
-        tryOnce(sender, scheduler.nanoTime() + limit.toNanos(), outcome);
+        try {
+            tryOnce(sender, scheduler.nanoTime() + limit.toNanos(), outcome);
+        } catch (Error thrown) {
+            Scheduler.failing(outcome).accept(thrown);
+        }
         return outcome;
     }
 
@@ -122,8 +138,12 @@ public final class Requests {
             outcome.completeExceptionally(Failures.stopped());
             return;
         }
-        var unused = sender.send(() -> Duration.ofNanos(Math.max(1, deadlineNanos - scheduler.nanoTime())))
-                .whenComplete((reply, failure) -> {
+        Supplier<Duration> timeLeft = () -> Duration.ofNanos(Math.max(1, deadlineNanos - scheduler.nanoTime()));
+        scheduler.whenAnswered(
+                sender.send(timeLeft),
+                // A session may have to be opened first.
+                timeLeft.get().plus(timeout),
+                (reply, failure) -> {
                     if (failure != null) {
                         onFailure(failure, sender, deadlineNanos, outcome);
                     } else if (reply instanceof Reply.Refused refused) {
@@ -131,7 +151,8 @@ public final class Requests {
                     } else {
                         outcome.complete(reply);
                     }
-                });
+                },
+                Scheduler.failing(outcome));
     }
 
     private void onFailure(Throwable failure, Sender sender, long deadlineNanos, CompletableFuture<Reply> outcome) {
@@ -147,10 +168,8 @@ public final class Requests {
                             ? String.valueOf(raft.getMessage())
                             : "the store has not started in time; does a majority of its members run?"));
         } else {
-            // The outcome may complete within the try, and its callbacks must stay off the timer's thread.
             scheduler.schedule(
-                    () -> scheduler.callbacks().execute(() -> tryOnce(sender, deadlineNanos, outcome)),
-                    expired ? 0 : PAUSE_NANOS);
+                    () -> tryOnce(sender, deadlineNanos, outcome), expired ? 0 : PAUSE_NANOS, Scheduler.failing(outcome));
         }
     }
 }

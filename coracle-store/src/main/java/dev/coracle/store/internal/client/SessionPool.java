@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -30,39 +31,65 @@ final class SessionPool {
     }
 
     private final Cluster cluster;
+    private final Scheduler scheduler;
+    private final Duration openTimeout;
     private final List<Slot> slots = new ArrayList<>();
 
-    SessionPool(Cluster cluster) {
+    SessionPool(Cluster cluster, Scheduler scheduler, Duration openTimeout) {
         this.cluster = cluster;
+        this.scheduler = scheduler;
+        this.openTimeout = openTimeout;
     }
 
     /** @param timeLeft gives the timeout when the session is open */
     CompletableFuture<Reply> propose(Request.Command command, Supplier<Duration> timeLeft) {
+        CompletableFuture<Reply> reply = new CompletableFuture<>();
         Slot slot = take();
         if (slot == null) {
             return CompletableFuture.failedFuture(Failures.retryable(
                     RaftException.Kind.OVERLOADED,
                     "all " + MAX_SESSIONS + " sessions have writes pending; wait for some to end"));
         }
-        CompletableFuture<Reply> reply = new CompletableFuture<>();
-        var unusedOpened = slot.session.whenComplete((session, notOpened) -> {
-            if (notOpened != null) {
-                release(slot, true);
-                reply.completeExceptionally(notSent(RaftException.of(notOpened)));
-                return;
-            }
-            var unusedProposed = session.propose(command, timeLeft.get()).whenComplete((result, failure) -> {
-                release(
-                        slot,
-                        failure != null && RaftException.of(failure).kind() == RaftException.Kind.SESSION_EXPIRED);
-                if (failure == null) {
-                    reply.complete(result);
-                } else {
-                    reply.completeExceptionally(failure);
-                }
-            });
-        });
+        try {
+            // After an error, the session's window may never move again.
+            Consumer<Throwable> onError = thrown -> {
+                drop(slot);
+                reply.completeExceptionally(thrown);
+            };
+            scheduler.whenAnswered(
+                    slot.session,
+                    openTimeout,
+                    (session, notOpened) -> {
+                        if (notOpened == null) {
+                            Duration timeout = timeLeft.get();
+                            scheduler.whenAnswered(
+                                    session.propose(command, timeout),
+                                    timeout,
+                                    (result, failure) -> onAnswer(slot, result, failure, reply),
+                                    onError);
+                        } else {
+                            drop(slot);
+                            reply.completeExceptionally(notSent(RaftException.of(notOpened)));
+                        }
+                    },
+                    onError);
+        } catch (Error thrown) {
+            drop(slot);
+            throw thrown;
+        }
         return reply;
+    }
+
+    private void onAnswer(Slot slot, Reply result, @Nullable Throwable failure, CompletableFuture<Reply> reply) {
+        release(slot);
+        if (failure == null) {
+            reply.complete(result);
+            return;
+        }
+        if (RaftException.of(failure).kind() == RaftException.Kind.SESSION_EXPIRED || Scheduler.isOverdue(failure)) {
+            drop(slot);
+        }
+        reply.completeExceptionally(failure);
     }
 
     /** Whatever became of the session, the command was not sent. */
@@ -91,13 +118,14 @@ final class SessionPool {
         return free;
     }
 
-    private synchronized void release(Slot slot, boolean unusable) {
+    private synchronized void release(Slot slot) {
         if (--slot.pending == 0) {
             slot.taken = 0;
         }
-        if (unusable) {
-            slots.remove(slot);
-        }
+    }
+
+    private synchronized void drop(Slot slot) {
+        slots.remove(slot);
     }
 
     /** Closes the open sessions that are idle. The cluster drops the others when it needs their room. */

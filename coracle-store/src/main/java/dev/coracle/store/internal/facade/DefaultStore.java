@@ -18,6 +18,7 @@ import dev.coracle.store.internal.client.Requests;
 import dev.coracle.store.internal.client.Scheduler;
 import dev.coracle.store.internal.client.Watches;
 import dev.coracle.store.internal.lock.Locks;
+import dev.coracle.store.internal.model.Names;
 import dev.coracle.store.internal.model.Reply;
 import dev.coracle.store.internal.model.Request;
 import java.time.Duration;
@@ -35,6 +36,7 @@ public final class DefaultStore implements Store {
     private final Requests requests;
     private final Watches watches;
     private final Keys keys;
+    private final Keys applicationKeys;
     private final Locks locks;
     private final AtomicBoolean closing = new AtomicBoolean();
 
@@ -46,7 +48,8 @@ public final class DefaultStore implements Store {
         scheduler = new Scheduler(world);
         requests = new Requests(cluster, scheduler, requestTimeout);
         watches = new Watches(requests, scheduler.callbacks());
-        keys = new ClusterKeys(requests, watches);
+        keys = ClusterKeys.forStructures(requests, watches);
+        applicationKeys = ClusterKeys.forApplication(requests, watches);
         locks = new Locks(requests, cluster, scheduler, leaseTtl);
     }
 
@@ -62,12 +65,22 @@ public final class DefaultStore implements Store {
 
     @Override
     public FencedLock lock(String name) {
-        return locks.lock(name);
+        return locks.lock(Names.escape(name));
+    }
+
+    @Override
+    public FencedLock lockAt(String name) {
+        return locks.lock(Names.check(name));
     }
 
     @Override
     public Election election(String name) {
-        return locks.election(name, keys, watches);
+        return locks.election(Names.escape(name), keys, watches);
+    }
+
+    @Override
+    public Election electionAt(String name) {
+        return locks.election(Names.check(name), keys, watches);
     }
 
     @Override
@@ -82,7 +95,7 @@ public final class DefaultStore implements Store {
 
     @Override
     public Keys keys() {
-        return keys;
+        return applicationKeys;
     }
 
     @Override
@@ -108,8 +121,8 @@ public final class DefaultStore implements Store {
 
     @Override
     public void close() {
+        scheduler.schedule(() -> signedOff.complete(false), CLOSE_TIMEOUT.toNanos());
         if (closing.compareAndSet(false, true)) {
-            scheduler.schedule(() -> signedOff.complete(false), CLOSE_TIMEOUT.toNanos());
             watches.close();
             var unused = CompletableFuture.allOf(requests.close(), locks.close(CLOSE_TIMEOUT))
                     .whenComplete((done, failure) -> signedOff.complete(true));

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.coracle.Codec;
 import dev.coracle.RaftException;
 import dev.coracle.store.Compare;
+import dev.coracle.store.Event;
 import dev.coracle.store.KeyValue;
 import dev.coracle.store.Keys;
 import dev.coracle.store.Op;
@@ -20,6 +21,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.UnaryOperator;
 
 /** The implementation of {@link StoreMap}. */
@@ -121,12 +125,23 @@ final class KeyMap<V> implements StoreMap<V> {
     @Override
     public Watch watch(Listener<V> listener) {
         Objects.requireNonNull(listener, "listener");
-        return watches.mirror(
+        // The listener may close the watch between the events of one revision.
+        AtomicReference<Future<?>> ended = new AtomicReference<>(new CompletableFuture<>());
+        Watch watch = watches.mirror(
                 Span.prefix(prefix),
                 entries -> listener.onContent(mapOf(entries)),
-                events -> events.forEach(event -> listener.onChange(
-                        nameOf(event.entry()),
-                        event.isDeletion() ? Optional.empty() : Optional.of(valueOf(event.entry())))));
+                events -> {
+                    for (Event event : events) {
+                        if (ended.get().isDone()) {
+                            return;
+                        }
+                        listener.onChange(
+                                nameOf(event.entry()),
+                                event.isDeletion() ? Optional.empty() : Optional.of(valueOf(event.entry())));
+                    }
+                });
+        ended.set(watch.ended());
+        return watch;
     }
 
     private Optional<KeyValue> read(String key) {

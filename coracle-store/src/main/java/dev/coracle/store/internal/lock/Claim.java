@@ -1,17 +1,21 @@
 package dev.coracle.store.internal.lock;
 
 import com.google.protobuf.ByteString;
+import dev.coracle.RaftException;
 import dev.coracle.store.Op;
 import dev.coracle.store.Result;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.internal.client.Failures;
 import dev.coracle.store.internal.client.Requests;
+import dev.coracle.store.internal.client.Scheduler;
 import dev.coracle.store.internal.model.Reply;
 import dev.coracle.store.internal.model.Request;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One key in the queue of a lock, from its put to its deletion. The key must not outlive the claim while the lease is renewed:
@@ -21,10 +25,11 @@ final class Claim {
     final ProcessLease lease;
     final ByteString key;
 
-    /** Completes with the reason when the lease is abandoned before the claim is withdrawn. */
+    /** Completes with the reason when the claim has lost its place: when the lease is abandoned, or at the end of a withdrawal. */
     final CompletableFuture<String> lost = new CompletableFuture<>();
 
     private final Requests requests;
+    private final Scheduler scheduler;
 
     /** Whether the key was put. Completes once a put can no longer arrive, or the lease is abandoned. */
     private final CompletableFuture<Boolean> placed = new CompletableFuture<>();
@@ -36,53 +41,80 @@ final class Claim {
         this.lease = lease;
         this.key = key;
         this.requests = requests;
+        scheduler = requests.scheduler();
     }
 
     /** Runs the transaction that puts the key if it succeeds. Its session repeats it for as long as the lease can last. */
     CompletableFuture<Result.Txn> place(Op.Txn txn, Duration ttl) {
-        return requests.once(new Request.Write(txn), ttl)
-                .whenComplete((reply, failure) -> {
-                    if (failure != null && Failures.isUnknown(failure)) {
-                        // The put could still arrive after any deletion.
-                        lease.abandon("the outcome of another attempt on its lease is unknown");
-                    } else if (failure != null
-                            ? Failures.is(StoreException.Kind.LEASE_NOT_FOUND, failure)
-                            : ((Reply.Ran) reply).clusterId() != lease.clusterId) {
-                        lease.abandon("its lease has ended, or the cluster was restored");
-                    }
-                    placed.complete(
-                            failure == null && ((Reply.Ran) reply).result().succeeded());
-                })
-                .thenApply(reply -> ((Reply.Ran) reply).result());
+        try {
+            CompletableFuture<Result.Txn> result = new CompletableFuture<>();
+            scheduler.whenDone(
+                    requests.once(new Request.Write(txn), ttl),
+                    (reply, failure) -> onPlaced(reply, failure, result),
+                    thrown -> onPlaced(null, RaftException.of(thrown), result));
+            return result;
+        } catch (RuntimeException | Error thrown) {
+            lease.invalidate(ProcessLease.ERROR);
+            placed.complete(false);
+            throw thrown;
+        }
+    }
+
+    private void onPlaced(@Nullable Reply reply, @Nullable Throwable failure, CompletableFuture<Result.Txn> result) {
+        if (failure == null) {
+            Reply.Ran ran = (Reply.Ran) Objects.requireNonNull(reply);
+            if (ran.clusterId() != lease.clusterId) {
+                lease.abandon(ProcessLease.ENDED);
+            }
+            placed.complete(ran.result().succeeded());
+            result.complete(ran.result());
+            return;
+        }
+        if (Failures.isUnknown(failure)) {
+            // The put could still arrive after any deletion.
+            lease.abandon("the outcome of another attempt on its lease is unknown");
+        } else if (Failures.is(StoreException.Kind.LEASE_NOT_FOUND, failure)) {
+            lease.abandon(ProcessLease.ENDED);
+        }
+        placed.complete(false);
+        result.completeExceptionally(failure);
     }
 
     /** Deletes the key. Completes when that is confirmed, or left to the end of the lease. */
     CompletableFuture<Boolean> withdraw() {
         if (withdrawing.compareAndSet(false, true)) {
-            var unused = placed.thenAccept(exists -> {
-                if (exists) {
-                    delete();
-                } else {
-                    finish();
-                }
-            });
+            try {
+                scheduler.whenDone(placed, this::delete);
+            } catch (RuntimeException | Error thrown) {
+                lease.invalidate(ProcessLease.ERROR);
+                withdrawn.complete(false);
+                throw thrown;
+            }
         }
         return withdrawn;
     }
 
+    /** No other claim ever has this key, so deleting does no harm twice. The session makes it follow a change of leader. */
     private void delete() {
-        var unused = requests.propose(new Request.Write(Op.all(Op.delete(Span.of(key)))), requests.timeout())
-                .whenComplete((reply, failure) -> {
+        if (!placed.join()) {
+            finish();
+            return;
+        }
+        scheduler.whenDone(
+                requests.once(new Request.Write(Op.all(Op.delete(Span.of(key)))), requests.timeout()),
+                (reply, failure) -> {
                     if (failure == null || !lease.isValid()) {
                         finish();
                     } else if (!requests.maybeRetry(failure, this::delete)) {
                         lease.abandon("another key on its lease could not be deleted");
                         finish();
                     }
-                });
+                },
+                thrown -> delete());
     }
 
     private void finish() {
+        lost.complete("it was given up");
         lease.remove(this);
         withdrawn.complete(true);
     }

@@ -3,11 +3,13 @@ package dev.coracle.store.internal.lock;
 import dev.coracle.store.internal.client.Cluster;
 import dev.coracle.store.internal.client.Failures;
 import dev.coracle.store.internal.client.Requests;
+import dev.coracle.store.internal.client.Resender;
 import dev.coracle.store.internal.client.Scheduler;
 import dev.coracle.store.internal.model.Reply;
 import dev.coracle.store.internal.model.Request;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -22,6 +24,12 @@ final class LeaseKeeper {
 
     /** How soon an unanswered renewal is looked at, and a failed one is repeated. */
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+    /** However long the TTL is, the lease is looked at this often, and an unanswered renewal is followed by another. */
+    private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** Bounds the number of unanswered renewals. */
+    private static final Duration MAX_RENEWAL_TIMEOUT = Duration.ofSeconds(30);
 
     private final Requests requests;
     private final Cluster cluster;
@@ -53,10 +61,15 @@ final class LeaseKeeper {
                 || newest.isCompletedExceptionally()
                 || (newest.isDone() && !newest.join().isValid())) {
             long sentNanos = scheduler.nanoTime();
-            newest = requests.propose(new Request.Grant(0, ttl.toMillis()), ttl.dividedBy(2))
-                    .thenApply(reply -> keep(new ProcessLease((Reply.OfLease) reply, sentNanos, scheduler), sentNanos));
+            // The session makes the grant follow a change of leader.
+            newest = scheduler.map(requests.once(new Request.Grant(0, ttl.toMillis()), halfTtlOr(requests.timeout())),
+                    reply -> keep(new ProcessLease((Reply.OfLease) reply, sentNanos, scheduler), sentNanos));
         }
         return newest;
+    }
+
+    private Duration halfTtlOr(Duration limit) {
+        return Collections.min(List.of(ttl.dividedBy(2), limit));
     }
 
     private ProcessLease keep(ProcessLease lease, long sentNanos) {
@@ -76,13 +89,13 @@ final class LeaseKeeper {
         }
         return last.thenCompose(lease -> {
             lease.abandon("the store was closed");
-            return cluster.propose(new Request.Revoke(lease.id), timeout);
+            return Resender.send(cluster, scheduler, new Request.Revoke(lease.id), timeout);
         });
     }
 
     private record Renewal(long sentNanos, CompletableFuture<Reply> reply) {}
 
-    /** Renews one lease until it is lost. Confined to the timer. */
+    /** Renews one lease until its loss is reported. A tick that throws is run again. Confined to the timer. */
     private final class Renewals {
         private final ProcessLease lease;
         private final List<Renewal> unanswered = new ArrayList<>();
@@ -98,22 +111,23 @@ final class LeaseKeeper {
             lease.abandonIfUnused(ttl.toNanos());
             long leftNanos = lease.leftNanos();
             if (leftNanos <= 0 || requests.hasStopped()) {
-                lease.abandon(leftNanos <= 0 ? "its lease was not renewed in time" : "the store has stopped");
+                lease.abandon(leftNanos <= 0 ? lease.lossReason() : "the store has stopped");
                 return;
             }
             long nowNanos = scheduler.nanoTime();
             if (nowNanos - nextNanos >= 0) {
-                unanswered.add(new Renewal(nowNanos, cluster.propose(new Request.Renew(lease.id), ttl.dividedBy(2))));
+                unanswered.add(new Renewal(nowNanos, cluster.propose(new Request.Renew(lease.id), halfTtlOr(MAX_RENEWAL_TIMEOUT))));
                 // Unless this one is confirmed, the next follows soon: this one may have gone to a dead leader.
-                nextNanos = nowNanos + ttl.toNanos() / TICKS_PER_TTL * 3 / 2;
+                nextNanos = nowNanos + Math.min(ttl.toNanos() / TICKS_PER_TTL * 3 / 2, MAX_PAUSE_NANOS);
             }
-            long delayNanos = Math.min(leftNanos, ttl.toNanos() / TICKS_PER_TTL);
+            long delayNanos = Math.min(leftNanos, Math.min(ttl.toNanos() / TICKS_PER_TTL, MAX_PAUSE_NANOS));
             scheduler.schedule(this::tick, unanswered.isEmpty() ? delayNanos : Math.min(delayNanos, RETRY_NANOS));
         }
 
         private boolean maybeTake(Renewal renewal) {
             if (!renewal.reply.isDone()) {
-                return false;
+                // One that an error in the framework keeps from ending is forgotten.
+                return scheduler.nanoTime() - renewal.sentNanos > ttl.toNanos();
             }
             if (renewal.reply.isCompletedExceptionally()) {
                 // An overloaded leader refuses at once, and has room again after its next commit.
@@ -125,7 +139,7 @@ final class LeaseKeeper {
                 nextNanos = renewal.sentNanos + ttl.toNanos() / 4;
             } else {
                 // A restored cluster may lack this process's keys, or have some that it had released.
-                lease.abandon("its lease has ended, or the cluster was restored");
+                lease.abandon(ProcessLease.ENDED);
             }
             return true;
         }

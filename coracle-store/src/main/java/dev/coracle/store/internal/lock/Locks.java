@@ -5,10 +5,10 @@ import dev.coracle.store.Election;
 import dev.coracle.store.FencedLock;
 import dev.coracle.store.Keys;
 import dev.coracle.store.Span;
-import dev.coracle.store.Store;
 import dev.coracle.store.StoreActivity;
 import dev.coracle.store.StoreStatus;
 import dev.coracle.store.internal.client.Cluster;
+import dev.coracle.store.internal.client.Logging;
 import dev.coracle.store.internal.client.Requests;
 import dev.coracle.store.internal.client.Scheduler;
 import dev.coracle.store.internal.client.Watches;
@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 
 /** The locks and elections of one process. Thread-safe. */
 public final class Locks {
-    private static final Logger LOG = LoggerFactory.getLogger(Store.class);
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
     /** Longer timeouts count as this one, so that no arithmetic overflows. */
     private static final Duration MAX_TIMEOUT = Duration.ofDays(36_500);
@@ -44,6 +44,7 @@ public final class Locks {
         keeper = new LeaseKeeper(requests, cluster, scheduler, leaseTtl);
     }
 
+    /** The lock whose keys are below {@code name/}. */
     public FencedLock lock(String name) {
         return new QueuedLock(new Contest(name), threadHolds);
     }
@@ -70,7 +71,7 @@ public final class Locks {
         final Span queue;
 
         private Contest(String name) {
-            queue = Span.prefix(Names.utf8("name", Names.escape(name) + "/"));
+            queue = Span.prefix(Names.utf8("name", name + "/"));
         }
 
         /** Waits for the turn of a new key with a value. */
@@ -78,37 +79,61 @@ public final class Locks {
             if (Thread.interrupted()) {
                 throw new InterruptedException();
             }
-            Acquisition acquisition = begin(value, timeoutNanos);
+            Acquisition acquisition = newAcquisition(value, timeoutNanos);
             try {
-                scheduler.await(acquisition.outcome);
-            } catch (InterruptedException e) {
-                if (acquisition.outcome.complete(Optional.empty())) {
-                    throw e;
+                begin(acquisition);
+                try {
+                    scheduler.await(acquisition.outcome);
+                } catch (InterruptedException e) {
+                    if (acquisition.outcome.complete(Optional.empty())) {
+                        throw e;
+                    }
+                    Thread.currentThread().interrupt();
                 }
-                Thread.currentThread().interrupt();
+                return finish(acquisition);
+            } catch (Error thrown) {
+                abort(acquisition);
+                throw thrown;
             }
-            return finish(acquisition);
         }
 
         /** The same, but an interrupt is kept for later. */
         Optional<QueuedHold> enterUninterruptibly(long timeoutNanos) {
-            return finish(begin(ByteString.EMPTY, timeoutNanos));
+            Acquisition acquisition = newAcquisition(ByteString.EMPTY, timeoutNanos);
+            try {
+                begin(acquisition);
+                return finish(acquisition);
+            } catch (Error thrown) {
+                abort(acquisition);
+                throw thrown;
+            }
         }
 
-        private Acquisition begin(ByteString value, long timeoutNanos) {
-            Acquisition acquisition =
-                    new Acquisition(queue, value, timeoutNanos, keeper, requests, scheduler, claims::incrementAndGet);
-            waiters.incrementAndGet();
+        private Acquisition newAcquisition(ByteString value, long timeoutNanos) {
+            return new Acquisition(queue, value, timeoutNanos, keeper, requests, scheduler, claims::incrementAndGet);
+        }
+
+        private void begin(Acquisition acquisition) {
             var unused = acquisition.outcome.whenComplete((won, failure) -> waiters.decrementAndGet());
+            waiters.incrementAndGet();
             acquisition.begin();
-            return acquisition;
         }
 
         private Optional<QueuedHold> finish(Acquisition acquisition) {
             return scheduler.join(acquisition.outcome).map(won -> {
+                QueuedHold hold = new QueuedHold(won, scheduler, requests.timeout(), reason -> onEnd(won, reason));
                 holders.incrementAndGet();
-                return new QueuedHold(won, scheduler, requests.timeout(), reason -> onEnd(won, reason));
+                return hold;
             });
+        }
+
+        /** The caller gets an error and no hold, so its key must not stay. */
+        private void abort(Acquisition acquisition) {
+            acquisition.outcome.complete(Optional.empty());
+            if (!acquisition.outcome.isCompletedExceptionally()
+                    && acquisition.outcome.join().isPresent()) {
+                var unused = acquisition.outcome.join().get().claim().withdraw();
+            }
         }
 
         private void onEnd(Acquisition.Won won, Optional<String> lossReason) {

@@ -5,6 +5,7 @@ import dev.coracle.store.internal.model.Reply;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A lease as its holder sees it. It is valid for three quarters of its TTL from when the last confirmed grant or renewal was
@@ -12,6 +13,11 @@ import java.util.Set;
  * clock rates differ by a third. Thread-safe.
  */
 final class ProcessLease {
+    // Reasons for a loss. As constants, they exist before memory runs out.
+    static final String ENDED = "its lease has ended, or the cluster was restored";
+    static final String ERROR = "an error in this process has left a key on its lease in doubt";
+    private static final String NOT_RENEWED = "its lease was not renewed in time";
+
     final long id;
     final long clusterId;
     private final Scheduler scheduler;
@@ -20,8 +26,12 @@ final class ProcessLease {
     /** Invariant: once the clock has passed this, it is never moved again. */
     private long validUntilNanos;
 
-    private boolean abandoned;
+    /** Why the lease was abandoned; null until then. */
+    private @Nullable String abandoned;
+
     private long lastUsedNanos;
+
+    /** A claim stays until it is withdrawn, or was told that the lease is abandoned. */
     private final Set<Claim> claims = new LinkedHashSet<>();
 
     ProcessLease(Reply.OfLease granted, long sentNanos, Scheduler scheduler) {
@@ -39,7 +49,7 @@ final class ProcessLease {
 
     /** How long it stays valid without another confirmation; 0 or less if it is not. */
     synchronized long leftNanos() {
-        return abandoned ? 0 : validUntilNanos - scheduler.nanoTime();
+        return abandoned != null ? 0 : validUntilNanos - scheduler.nanoTime();
     }
 
     /** Notes that the cluster has applied a renewal. Too late a confirmation does not bring the lease back. */
@@ -61,17 +71,36 @@ final class ProcessLease {
 
     /** Abandons the lease if it has had no claim for so long. */
     synchronized void abandonIfUnused(long nanos) {
-        abandoned |= claims.isEmpty() && scheduler.nanoTime() - lastUsedNanos > nanos;
+        if (claims.isEmpty() && scheduler.nanoTime() - lastUsedNanos > nanos) {
+            invalidate("its lease was no longer used");
+        }
     }
 
-    /** Makes the lease invalid for good, and tells its claims. The cluster ends it, since it is no longer renewed. */
-    void abandon(String reason) {
-        List<Claim> lost;
-        synchronized (this) {
-            abandoned = true;
-            lost = List.copyOf(claims);
-            claims.clear();
+    /** Makes the lease invalid for good. Needs no memory, and leaves it to the next {@link #abandon} to tell the claims. */
+    synchronized void invalidate(String reason) {
+        if (abandoned == null) {
+            abandoned = reason;
         }
-        lost.forEach(claim -> claim.lost.complete(reason));
+    }
+
+    /** Why the lease is not valid. */
+    synchronized String lossReason() {
+        return abandoned == null ? NOT_RENEWED : abandoned;
+    }
+
+    /**
+     * Makes the lease invalid for good, and tells its claims. The cluster ends it, since it is no longer renewed. If this throws,
+     * the next call tells the remaining claims.
+     */
+    void abandon(String reason) {
+        invalidate(reason);
+        for (Claim claim : claims()) {
+            claim.lost.complete(lossReason());
+            remove(claim);
+        }
+    }
+
+    private synchronized List<Claim> claims() {
+        return List.copyOf(claims);
     }
 }

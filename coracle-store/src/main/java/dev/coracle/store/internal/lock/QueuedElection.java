@@ -8,8 +8,8 @@ import dev.coracle.store.KeyValue;
 import dev.coracle.store.Keys;
 import dev.coracle.store.Op;
 import dev.coracle.store.Span;
-import dev.coracle.store.Store;
 import dev.coracle.store.Watch;
+import dev.coracle.store.internal.client.Logging;
 import dev.coracle.store.internal.client.Scheduler;
 import dev.coracle.store.internal.client.Watches;
 import dev.coracle.store.internal.model.Names;
@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 
 /** The implementation of {@link Election}. */
 final class QueuedElection implements Election {
-    private static final Logger LOG = LoggerFactory.getLogger(Store.class);
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
     private final Locks.Contest contest;
     private final Keys keys;
@@ -62,36 +62,47 @@ final class QueuedElection implements Election {
 
     /** Returns whether the task has ended while this process led. */
     private static boolean runOnce(QueuedHold hold, Task task) throws InterruptedException {
-        Interrupter interrupter = new Interrupter();
-        hold.onLoss(interrupter::interrupt);
         boolean held;
         try {
-            task.run(hold);
-        } catch (InterruptedException e) {
-            if (!interrupter.disarm()) {
-                throw e;
-            }
+            runInterruptibly(hold, task);
         } catch (RuntimeException e) {
             if (hold.isValid() || hold.release()) {
                 throw e;
             }
             LOG.warn("a task has failed after the loss of its {}", hold, e);
         } finally {
-            if (interrupter.disarm()) {
-                Thread.interrupted();
-            }
             held = hold.release();
         }
         return held;
     }
 
-    /** Interrupts the thread that made it, but only until that has left the task. */
+    /** Runs the task with an interrupt upon the loss. That interrupt does not leave this method. */
+    private static void runInterruptibly(QueuedHold hold, Task task) throws InterruptedException {
+        Interrupter interrupter = new Interrupter();
+        boolean taken = false;
+        try {
+            hold.onLoss(interrupter::interrupt);
+            task.run(hold);
+        } catch (InterruptedException e) {
+            taken = true;
+            // The exception and a flag that is set again are two interrupts, of which only one is for the loss.
+            if (!interrupter.disarm() || Thread.interrupted()) {
+                throw e;
+            }
+        } finally {
+            if (interrupter.disarm() && !taken) {
+                Thread.interrupted();
+            }
+        }
+    }
+
+    /** Interrupts the thread that made it, once, and only until that has left the task. */
     private static final class Interrupter {
         private @Nullable Thread thread = Thread.currentThread();
         private boolean fired;
 
         synchronized void interrupt() {
-            if (thread != null) {
+            if (thread != null && !fired) {
                 fired = true;
                 thread.interrupt();
             }

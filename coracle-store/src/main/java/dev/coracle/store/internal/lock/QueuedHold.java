@@ -4,6 +4,7 @@ import dev.coracle.store.Compare;
 import dev.coracle.store.Hold;
 import dev.coracle.store.HoldLostException;
 import dev.coracle.store.Span;
+import dev.coracle.store.internal.client.ApplicationFuture;
 import dev.coracle.store.internal.client.Scheduler;
 import dev.coracle.store.internal.model.Names;
 import java.time.Duration;
@@ -37,8 +38,9 @@ final class QueuedHold implements Hold {
         this.releaseTimeout = releaseTimeout;
         claim = won.claim();
         token = won.token();
-        var unusedEnded = end.thenAccept(onEnd);
-        var unusedAbandoned = claim.lost.thenAccept(reason -> end.complete(Optional.of(reason)));
+        scheduler.whenDone(claim.lost, () -> end.complete(Optional.of(claim.lost.join())));
+        // It only counts and logs, and must not do so twice.
+        scheduler.whenDone(end, (reason, failure) -> onEnd.accept(reason), thrown -> {});
     }
 
     @Override
@@ -58,16 +60,16 @@ final class QueuedHold implements Hold {
         }
         // The application may have completed or cancelled the last one itself.
         if (lost == null || lost.isDone()) {
-            CompletableFuture<Hold> fresh = new CompletableFuture<>();
-            onLoss(() -> scheduler.callbacks().execute(() -> fresh.complete(this)));
+            ApplicationFuture<Hold> fresh = new ApplicationFuture<>(scheduler.callbacks());
+            onLoss(() -> fresh.publish(CompletableFuture.completedFuture(this)));
             lost = fresh;
         }
         return lost;
     }
 
-    /** Runs an action that does not block, on the thread that notices the loss. */
+    /** Runs an action that neither blocks nor does harm twice, on the thread that notices the loss. */
     void onLoss(Runnable action) {
-        var unused = end.thenAccept(reason -> reason.ifPresent(text -> action.run()));
+        scheduler.whenDone(end, () -> end.join().ifPresent(reason -> action.run()));
     }
 
     @Override
@@ -84,10 +86,16 @@ final class QueuedHold implements Hold {
 
     /** Ends the hold before its key is deleted. Returns false if it was lost. */
     boolean release() {
-        end.complete(claim.lease.isValid() ? Optional.empty() : Optional.of("its lease was not renewed in time"));
-        CompletableFuture<Boolean> done = claim.withdraw().copy();
+        CompletableFuture<Boolean> withdrawn;
+        try {
+            end.complete(claim.lease.isValid() ? Optional.empty() : Optional.of(claim.lease.lossReason()));
+        } finally {
+            end.complete(Optional.empty());
+            withdrawn = claim.withdraw();
+        }
         boolean held = end.join().isEmpty();
         if (held) {
+            CompletableFuture<Boolean> done = withdrawn.copy();
             endAt(scheduler.nanoTime() + releaseTimeout.toNanos(), done);
             var unused = scheduler.join(done);
         }
@@ -105,7 +113,7 @@ final class QueuedHold implements Hold {
 
     HoldLostException lostException() {
         return new HoldLostException("the hold of " + Names.quote(claim.key) + " with token " + token + " is lost: "
-                + end.getNow(Optional.empty()).orElse("its lease was not renewed in time")
+                + end.getNow(Optional.empty()).orElse(claim.lease.lossReason())
                 + ". Another process may have had it meanwhile");
     }
 

@@ -21,13 +21,18 @@ public final class Names {
         return ByteString.copyFromUtf8(text);
     }
 
-    /** The name of a structure, escaped so that its keys lie below those of no other structure. */
-    public static String escape(String name) {
+    /** The name of a structure, if it has a valid length. */
+    public static String check(String name) {
         if (Objects.requireNonNull(name, "name").isEmpty() || name.length() > MAX_NAME_CHARS) {
             throw new IllegalArgumentException(
                     "name: " + name.length() + " characters, must be from 1 to " + MAX_NAME_CHARS);
         }
-        return name.replace("%", "%25").replace("/", "%2F").replace(":", "%3A");
+        return name;
+    }
+
+    /** The name of a structure, escaped so that its keys lie below those of no other structure. */
+    public static String escape(String name) {
+        return check(name).replace("%", "%25").replace("/", "%2F").replace(":", "%3A");
     }
 
     /** The beginning of a key or a value for a message, in printable ASCII. */

@@ -1,0 +1,61 @@
+package dev.coracle.store.internal.client;
+
+import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.Request;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends a command that does no harm twice again and again, until one copy is answered. The framework never repeats a command
+ * without a session, so a single copy would wait for a leader that hangs, long after that was replaced.
+ */
+public final class Resender {
+    private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    private final Cluster cluster;
+    private final Scheduler scheduler;
+    private final Request.Command command;
+    private final long deadlineNanos;
+    private final CompletableFuture<Reply> outcome = new CompletableFuture<>();
+
+    private Resender(Cluster cluster, Scheduler scheduler, Request.Command command, Duration timeout) {
+        this.cluster = cluster;
+        this.scheduler = scheduler;
+        this.command = command;
+        deadlineNanos = scheduler.nanoTime() + timeout.toNanos();
+    }
+
+    /** Gives the first reply. After a failure, whatever its certainty, another copy may still be applied. */
+    public static CompletableFuture<Reply> send(
+            Cluster cluster, Scheduler scheduler, Request.Command command, Duration timeout) {
+        Resender resender = new Resender(cluster, scheduler, command, timeout);
+        resender.sendCopy();
+        return resender.outcome;
+    }
+
+    private void sendCopy() {
+        if (outcome.isDone()) {
+            return;
+        }
+        Duration timeLeft = Duration.ofNanos(Math.max(1, deadlineNanos - scheduler.nanoTime()));
+        boolean last = timeLeft.toNanos() <= INTERVAL_NANOS || scheduler.isClosed();
+        scheduler.whenAnswered(
+                cluster.propose(command, timeLeft),
+                timeLeft,
+                (reply, failure) -> onAnswer(reply, failure, last),
+                Scheduler.failing(outcome));
+        if (!last) {
+            scheduler.schedule(this::sendCopy, INTERVAL_NANOS, Scheduler.failing(outcome));
+        }
+    }
+
+    private void onAnswer(Reply reply, @Nullable Throwable failure, boolean last) {
+        if (failure == null) {
+            outcome.complete(reply);
+        } else if (last || !Failures.isUnknown(failure)) {
+            outcome.completeExceptionally(failure);
+        }
+    }
+}
