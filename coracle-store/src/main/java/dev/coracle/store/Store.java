@@ -186,11 +186,19 @@ public interface Store extends AutoCloseable {
     /** Asks for the store's size. Blocks. */
     StoreStatus status();
 
-    /** Changes the limits on all members. Blocks. Nothing is deleted if the store is larger already. */
+    /**
+     * Changes the limits on all members. Blocks. Nothing is deleted if the store is larger already. A limit that a
+     * member's heap cannot hold gets a warning in the status, and growth is refused before it is reached.
+     */
     void setLimits(StoreLimits limits);
 
     /** What this process does with the store. Asks nobody. The counts may lag a moment behind the calls. */
     StoreActivity activity();
+
+    /** How much more the store takes, as this process's member sees it; empty in a process that has connected. Asks nobody. */
+    default Optional<StoreCapacity> capacity() {
+        return Optional.empty();
+    }
 
     /** The member, for its status, its backups and changes of members; empty in a process that has connected. */
     Optional<Raft<?, ?, ?>> member();

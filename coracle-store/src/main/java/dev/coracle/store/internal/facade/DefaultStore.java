@@ -9,6 +9,7 @@ import dev.coracle.store.FencedLock;
 import dev.coracle.store.Keys;
 import dev.coracle.store.Store;
 import dev.coracle.store.StoreActivity;
+import dev.coracle.store.StoreCapacity;
 import dev.coracle.store.StoreLimits;
 import dev.coracle.store.StoreMap;
 import dev.coracle.store.StoreStatus;
@@ -112,6 +113,11 @@ public final class DefaultStore implements Store {
     @Override
     public StoreActivity activity() {
         return locks.activity(cluster.localStatus());
+    }
+
+    @Override
+    public Optional<StoreCapacity> capacity() {
+        return cluster.capacity();
     }
 
     @Override
