@@ -126,13 +126,17 @@ class ArchitectureTest {
         PackageOrder.ofTransport(ROOT).rule().check(MAIN);
         PackageOrder.ofStore(ROOT).rule().check(MAIN);
         PackageOrder.ofEtcd(ROOT).rule().check(MAIN);
+        PackageOrder.ofTestkit(ROOT).rule().check(MAIN);
     }
 
     @Test
     void eachInternalPackageHasItsPlaceInTheOrderAndInTheDocs() throws IOException {
         String docs = Files.readString(Path.of(System.getProperty("coracle.root"), "ARCHITECTURE.md"));
-        for (PackageOrder order :
-                List.of(PackageOrder.ofFramework(ROOT), PackageOrder.ofTransport(ROOT), PackageOrder.ofStore(ROOT))) {
+        for (PackageOrder order : List.of(
+                PackageOrder.ofFramework(ROOT),
+                PackageOrder.ofTransport(ROOT),
+                PackageOrder.ofStore(ROOT),
+                PackageOrder.ofTestkit(ROOT))) {
             assertThat(MAIN.stream().filter(order::isInternal).map(order::packageOf))
                     .hasSameElementsAs(order.packages());
             assertThat(docs)

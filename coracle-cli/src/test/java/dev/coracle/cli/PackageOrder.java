@@ -96,6 +96,13 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
                 List.of(root + ".testkit", root + ".etcd"));
     }
 
+    static PackageOrder ofTestkit(String root) {
+        return new PackageOrder(
+                root + ".testkit",
+                List.of("Simulation", "SimulatedCluster", "SimulatedStore"),
+                List.of("base", "world", "fault", "check", "application", "store", "cluster", "nemesis", "run"));
+    }
+
     ArchRule rule() {
         return classes()
                 .should(ArchConditions.onlyHaveDependenciesWhere(

@@ -137,7 +137,7 @@ record Rules(String root) {
                 root + ".internal.future.Promise",
                 root + ".internal.world.CallbackPool",
                 root + ".internal.application.InitialStates",
-                root + ".testkit.Coroutine");
+                root + ".testkit.internal.base.Coroutine");
         Stream<Forbidden> threads = Stream.of(
                         Forbidden.members(
                                 Thread.class,

@@ -1,6 +1,14 @@
 package dev.coracle.testkit;
 
 import dev.coracle.StateMachine;
+import dev.coracle.testkit.internal.application.RegisterWorkload;
+import dev.coracle.testkit.internal.base.DeltaDebugging;
+import dev.coracle.testkit.internal.base.MutedLogs;
+import dev.coracle.testkit.internal.base.Plan;
+import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.run.SeedRun;
+import dev.coracle.testkit.internal.run.StoreRun;
+import dev.coracle.testkit.internal.run.WorkloadRun;
 import java.time.Duration;
 import java.util.BitSet;
 import java.util.EnumSet;
@@ -23,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Simulation<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
     /** How long a cluster has to recover when all faults have ended. */
-    public static final Duration CALM = Duration.ofSeconds(60);
+    public static final Duration CALM = Timing.RECOVERY_LIMIT;
 
     private final SeedRun.Factory worlds;
     private final Set<Fault> faults;
@@ -173,7 +181,7 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
         if (plan.operations() == null) {
             operations.set(0, whole.operations());
         }
-        BitSet[] least = {(BitSet) whole.struck().clone(), operations};
+        BitSet[] least = {(BitSet) whole.injectedNumbers().clone(), operations};
         Invariant broken = found[0].invariant();
         for (int kind = 0; kind < least.length; kind++) {
             int reduced = kind;

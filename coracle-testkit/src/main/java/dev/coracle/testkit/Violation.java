@@ -10,11 +10,13 @@ public final class Violation extends AssertionError {
     private final Invariant invariant;
     private final @Nullable String picture;
 
-    Violation(Invariant invariant, String text, @Nullable Throwable cause) {
+    /** Creates a violation of {@code invariant}, with {@code text} as its message. */
+    public Violation(Invariant invariant, String text, @Nullable Throwable cause) {
         this(invariant, text, cause, null);
     }
 
-    Violation(Invariant invariant, String text, @Nullable Throwable cause, @Nullable String picture) {
+    /** Creates a violation that also has a {@link #picture} of the history that is wrong. */
+    public Violation(Invariant invariant, String text, @Nullable Throwable cause, @Nullable String picture) {
         super(text, cause);
         this.invariant = invariant;
         this.picture = picture;

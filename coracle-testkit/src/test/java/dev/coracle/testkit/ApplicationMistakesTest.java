@@ -10,6 +10,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import dev.coracle.Codec;
 import dev.coracle.StateMachine;
+import dev.coracle.testkit.internal.check.StateMachineChecker;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -99,7 +100,7 @@ class ApplicationMistakesTest {
 
     /** One member restores another's late snapshot over an older state, and both continue. */
     private static Violation violationOf(String mistake) throws IOException {
-        Agreement<String, String> agreement = new Agreement<>(Codec.utf8(), Codec.utf8());
+        StateMachineChecker<String, String> agreement = new StateMachineChecker<>(Codec.utf8(), Codec.utf8());
         agreement.diagnoseSnapshots();
         Names leaderNames = new Names(mistake);
         var leader = agreement.watch("member 0", leaderNames, leaderNames);

@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.coracle.Codec;
 import dev.coracle.Raft;
 import dev.coracle.sim.SimDisk;
+import dev.coracle.testkit.internal.application.DiskMachines;
+import dev.coracle.testkit.internal.application.RegisterMachine;
+import dev.coracle.testkit.internal.base.MemberFiles;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.SplittableRandom;
@@ -74,13 +77,14 @@ class CheckpointCrashTest {
                 Codec.utf8(),
                 Codec.utf8(),
                 builder -> builder.catchUpEntries(0).segmentBytes(8_192));
-        private final DiskMachines machines = new DiskMachines(cluster, new SplittableRandom(1));
+        private final DiskMachines machines =
+                new DiskMachines(cluster.internals().processes(), new SplittableRandom(1));
         private int written;
         private boolean reached;
 
         Run(int members) {
             assertThat(machines.comesFromHeap()).isFalse();
-            cluster.setDiskMachines(machines);
+            cluster.internals().setDiskMachines(machines);
             for (int host = 0; host < members; host++) {
                 cluster.addHost();
             }
@@ -100,11 +104,11 @@ class CheckpointCrashTest {
             int leader = cluster.leader();
             int follower = (leader + 1) % cluster.hosts();
             int victim = act == Act.SEND ? leader : follower;
-            SimDisk disk = cluster.host(victim).disk();
+            SimDisk disk = cluster.internals().processes().host(victim).disk();
             if (act == Act.START) {
                 write();
                 cluster.kill(victim);
-                disk.process().createDirectories(DiskMachines.CHECKPOINTS.resolve("00000000000000ff-1.tmp/half"));
+                disk.process().createDirectories(MemberFiles.CHECKPOINTS.resolve("00000000000000ff-1.tmp/half"));
             } else if (act == Act.SNAPSHOT) {
                 write();
             } else {
@@ -125,7 +129,7 @@ class CheckpointCrashTest {
                 }
             });
             switch (act) {
-                case SNAPSHOT -> cluster.onMember(victim, "Raft.snapshot/0", Raft::snapshot);
+                case SNAPSHOT -> cluster.internals().onMember(victim, "Raft.snapshot/0", Raft::snapshot);
                 case START -> start(victim);
                 case RECEIVE, SEND -> cluster.mend();
             }
@@ -136,7 +140,7 @@ class CheckpointCrashTest {
 
             if (end == End.ERROR_THEN_POWER_CUT) {
                 cluster.run(Duration.ofMillis(100));
-                cluster.onMember(victim, "Raft.snapshot/0", Raft::snapshot);
+                cluster.internals().onMember(victim, "Raft.snapshot/0", Raft::snapshot);
                 cluster.run(Duration.ofMillis(100));
             }
             cluster.kill(victim);

@@ -4,6 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.Codec;
 import dev.coracle.sim.SimDisk;
+import dev.coracle.testkit.internal.application.DiskMachines;
+import dev.coracle.testkit.internal.application.RegisterMachine;
+import dev.coracle.testkit.internal.application.Tables;
+import dev.coracle.testkit.internal.base.MemberFiles;
+import dev.coracle.testkit.internal.base.Timing;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -24,7 +29,7 @@ class CheckpointDamageTest {
             Codec.utf8(),
             Codec.utf8(),
             builder -> builder.catchUpEntries(0).segmentBytes(8_192));
-    private final DiskMachines machines = new DiskMachines(cluster, new SplittableRandom(1));
+    private final DiskMachines machines = new DiskMachines(cluster.internals().processes(), new SplittableRandom(1));
     private int leader;
     private int behind;
     private int other;
@@ -32,7 +37,7 @@ class CheckpointDamageTest {
     @BeforeEach
     void leaveAFollowerBehind() {
         machines.stopCompactions();
-        cluster.setDiskMachines(machines);
+        cluster.internals().setDiskMachines(machines);
         for (int host = 0; host < 3; host++) {
             cluster.addHost();
         }
@@ -64,33 +69,39 @@ class CheckpointDamageTest {
     }
 
     private void awaitCatchUp() {
-        long commit = cluster.node(leader).view().commit();
+        long commit = cluster.internals().node(leader).view().commit();
         cluster.startFirst(behind, 3);
-        until(() -> cluster.node(behind) != null && cluster.node(behind).view().applied() >= commit);
+        until(() -> cluster.internals().node(behind) != null
+                && cluster.internals().node(behind).view().applied() >= commit);
     }
 
     private void failReads(Predicate<Path> which) {
-        cluster.host(leader).disk().setFault((operation, path) -> {
-            if (operation == SimDisk.Operation.READ && path.startsWith(DiskMachines.CHECKPOINTS) && which.test(path)) {
+        cluster.internals().processes().host(leader).disk().setFault((operation, path) -> {
+            if (operation == SimDisk.Operation.READ && path.startsWith(MemberFiles.CHECKPOINTS) && which.test(path)) {
                 throw new IOException("Input/output error");
             }
         });
     }
 
     private Path first(int host, Path directory) {
-        return directory.resolve(
-                cluster.host(host).disk().durableNames(directory).get(0));
+        return directory.resolve(cluster.internals()
+                .processes()
+                .host(host)
+                .disk()
+                .durableNames(directory)
+                .get(0));
     }
 
     private void rotTable(int host) {
-        Path table = first(host, first(host, DiskMachines.CHECKPOINTS).resolve(Tables.TABLES));
-        assertThat(cluster.host(host).disk().rot(table, 10, 0)).isTrue();
-        cluster.setDamaged(host, true);
+        Path table = first(host, first(host, MemberFiles.CHECKPOINTS).resolve(Tables.TABLES));
+        assertThat(cluster.internals().processes().host(host).disk().rot(table, 10, 0))
+                .isTrue();
+        cluster.internals().setDamaged(host, true);
     }
 
     @Test
     void anUnreadableCopyIsReplacedThoughNothingCanBeCommitted() {
-        Path manifest = first(leader, DiskMachines.CHECKPOINTS).resolve(Tables.MANIFEST);
+        Path manifest = first(leader, MemberFiles.CHECKPOINTS).resolve(Tables.MANIFEST);
         failReads(manifest::equals);
         cluster.kill(other);
 
@@ -108,7 +119,7 @@ class CheckpointDamageTest {
                 .singleElement()
                 .asString()
                 .contains(".table failed", "Input/output error");
-        cluster.host(leader).disk().clearFault();
+        cluster.internals().processes().host(leader).disk().clearFault();
         cluster.run(PATIENCE);
         assertThat(cluster.member(leader).status().warnings()).isEmpty();
     }
@@ -140,8 +151,8 @@ class CheckpointDamageTest {
         for (int i = 0; i < 100; i++) {
             Duration before = cluster.time();
             cluster.member(other).propose("put a new").join();
-            stalls += cluster.time().minus(before).toNanos() > Nemesis.TIMEOUT_NANOS / 2 ? 1 : 0;
-            cluster.run(Duration.ofNanos(Nemesis.TIMEOUT_NANOS / 2));
+            stalls += cluster.time().minus(before).toNanos() > Timing.ELECTION_NANOS / 2 ? 1 : 0;
+            cluster.run(Duration.ofNanos(Timing.ELECTION_NANOS / 2));
         }
         assertThat(stalls).as("offers of leadership in 50 election timeouts").isLessThan(3);
     }

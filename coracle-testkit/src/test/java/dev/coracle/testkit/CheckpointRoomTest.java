@@ -4,6 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.Codec;
 import dev.coracle.sim.SimDisk;
+import dev.coracle.testkit.internal.application.DiskMachines;
+import dev.coracle.testkit.internal.application.RegisterMachine;
+import dev.coracle.testkit.internal.base.MemberFiles;
+import dev.coracle.testkit.internal.world.SnapshotReception;
 import java.time.Duration;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
@@ -39,16 +43,20 @@ class CheckpointRoomTest {
             write(cluster, seed % 2);
             cluster.member(successor).snapshot().join();
 
-            Reception reception = cluster.host(behind).reception();
+            SnapshotReception reception =
+                    cluster.internals().processes().host(behind).reception();
             reception.limitRoom(Assertions::fail);
-            reception.setSlowness(new SplittableRandom(seed));
-            reception.atNextBegin(() -> cluster.onMember(
-                    leader, "Raft.transferLeadership/1", raft -> raft.transferLeadership(cluster.id(successor))));
+            reception.setDelays(new SplittableRandom(seed));
+            reception.atNextBegin(() -> cluster.internals()
+                    .onMember(
+                            leader,
+                            "Raft.transferLeadership/1",
+                            raft -> raft.transferLeadership(cluster.internals().id(successor))));
             cluster.mend();
 
             until(cluster, () -> machines.counts().installed() > 0 && cluster.leader() == successor);
-            SimDisk disk = cluster.host(behind).disk();
-            until(cluster, () -> disk.durableNames(SimulatedCluster.SNAPSHOTS).size() == 1);
+            SimDisk disk = cluster.internals().processes().host(behind).disk();
+            until(cluster, () -> disk.durableNames(MemberFiles.SNAPSHOTS).size() == 1);
         }
     }
 
@@ -58,7 +66,7 @@ class CheckpointRoomTest {
             DiskMachines machines = start(cluster);
             int leader = cluster.leader();
             int behind = (leader + 1) % 3;
-            cluster.host(behind).disk().setHardLinks(false);
+            cluster.internals().processes().host(behind).disk().setHardLinks(false);
             cluster.member(leader).propose("put filler " + "x".repeat(60_000)).join();
             cluster.member(behind).snapshot().join();
             // Compactions drop the large value, but not from the copy.
@@ -67,7 +75,7 @@ class CheckpointRoomTest {
             write(cluster, 200);
             cluster.member(leader).snapshot().join();
 
-            cluster.host(behind).reception().limitRoom(Assertions::fail);
+            cluster.internals().processes().host(behind).reception().limitRoom(Assertions::fail);
             cluster.mend();
 
             until(cluster, () -> machines.counts().installed() > 0);
@@ -80,9 +88,9 @@ class CheckpointRoomTest {
     }
 
     private static DiskMachines start(SimulatedCluster<String, String> cluster) {
-        DiskMachines machines = new DiskMachines(cluster, new SplittableRandom(1));
+        DiskMachines machines = new DiskMachines(cluster.internals().processes(), new SplittableRandom(1));
         assertThat(machines.comesFromHeap()).isFalse();
-        cluster.setDiskMachines(machines);
+        cluster.internals().setDiskMachines(machines);
         IntStream.range(0, 3).forEach(host -> cluster.addHost());
         IntStream.range(0, 3).forEach(host -> cluster.startFirst(host, 3));
         until(cluster, () -> cluster.leader() >= 0);

@@ -80,9 +80,11 @@ class ClientFaultsTest {
     }
 
     private World clientWorld() {
-        return cluster.host(cluster.addHost())
+        return cluster.internals()
+                .processes()
+                .host(cluster.addHost())
                 .boot(
-                        cluster.network(),
+                        cluster.internals().processes().network(),
                         turned -> {},
                         done -> assertThat(cluster.runUntil(done, LONG)).isTrue())
                 .world();
@@ -205,7 +207,7 @@ class ClientFaultsTest {
         ClientSession<String, String> session = client(leader).openSession().join();
         long before = cluster.member(leader).status().lastIndex();
         for (int host : List.of(follower, (leader + 2) % 3)) {
-            cluster.host(host).hangDisk(3 * SECOND.toNanos());
+            cluster.internals().processes().host(host).hangDisk(3 * SECOND.toNanos());
         }
         session.propose("one").join();
         assertThat(cluster.member(leader).status().lastIndex()).isEqualTo(before + 1);
@@ -216,7 +218,7 @@ class ClientFaultsTest {
     void snapshotsAndBackupsDoNotSettleForASnapshotInProgress(boolean atLeader, boolean remote) throws Exception {
         int host = atLeader ? leader : follower;
         ClusterClient operator = operator(host);
-        cluster.host(host).setSlowSnapshots(SECOND.toNanos());
+        cluster.internals().processes().host(host).setSlowSnapshots(SECOND.toNanos());
         cluster.member(leader).propose("earlier").join();
         CompletableFuture<Long> earlier = cluster.member(host).snapshot();
         cluster.run(Duration.ofMillis(20));
@@ -256,7 +258,7 @@ class ClientFaultsTest {
     void aBackupComesFromAnotherMemberWhenADiskHangs() throws IOException {
         cluster.member(leader).propose("acknowledged").join();
         cluster.run(SECOND);
-        cluster.host(follower).hangDisk(10 * LONG.toNanos());
+        cluster.internals().processes().host(follower).hangDisk(10 * LONG.toNanos());
         ByteArrayOutputStream backup = new ByteArrayOutputStream();
         operator(follower).backup(backup);
         assertThat(backup.toString(StandardCharsets.ISO_8859_1)).contains("acknowledged");

@@ -93,7 +93,7 @@ class CopiedDirectoryTest {
     /** The disk of a host whose member ends for it, and starts again. */
     private SimDisk copyOfStopped(int host) {
         closeAndAwait(host);
-        SimDisk copy = cluster.host(host).disk().copy();
+        SimDisk copy = cluster.internals().processes().host(host).disk().copy();
         restart(host);
         return copy;
     }
@@ -134,7 +134,7 @@ class CopiedDirectoryTest {
         SimDisk copy = copyOfStopped(follower);
         propose(20);
         closeAndAwait(follower);
-        cluster.putCopy(follower, copy, follower + 1L);
+        cluster.internals().putCopy(follower, copy, follower + 1L);
         for (int i = 0; i < 40; i++) {
             cluster.startFirst(follower, 3);
             requireRefused(follower);
@@ -147,20 +147,20 @@ class CopiedDirectoryTest {
     void theDirectoryThatRanLastIsLetInAfterAnOlderCopyWasRefused() {
         SimDisk copy = copyOfStopped(follower);
         closeAndAwait(follower);
-        SimDisk right = cluster.host(follower).disk();
-        cluster.putCopy(follower, copy, follower + 1L);
+        SimDisk right = cluster.internals().processes().host(follower).disk();
+        cluster.internals().putCopy(follower, copy, follower + 1L);
         cluster.startFirst(follower, 3);
         requireRefused(follower);
         until(() -> !cluster.isUp(follower));
 
-        cluster.host(follower).replaceDisk(right);
+        cluster.internals().processes().host(follower).replaceDisk(right);
         restart(follower);
     }
 
     @Test
     void aCloneOfAStoppedMemberIsRefusedWhileTheOriginalRuns() {
         int host = cluster.addHost();
-        cluster.putCopy(host, copyOfStopped(follower), follower + 1L);
+        cluster.internals().putCopy(host, copyOfStopped(follower), follower + 1L);
         cluster.startJoining(host, List.of(0, 1, 2));
         requireRefused(host);
         assertThat(allRun()).isTrue();
@@ -170,8 +170,8 @@ class CopiedDirectoryTest {
     @Test
     void aCloneOfARunningMemberIsRefusedWhileTheOriginalAnswers() {
         int host = cluster.addHost();
-        SimDisk copy = cluster.host(follower).disk().copy();
-        cluster.putCopy(host, copy, follower + 1L);
+        SimDisk copy = cluster.internals().processes().host(follower).disk().copy();
+        cluster.internals().putCopy(host, copy, follower + 1L);
         cluster.startJoining(host, List.of(0, 1, 2));
         requireRefused(host);
         assertThat(allRun()).isTrue();
@@ -181,13 +181,13 @@ class CopiedDirectoryTest {
     @Test
     void aCloneOfAMemberThatCouldNotRecordItsStartIsRefused() {
         int original = cluster.addHost();
-        SimDisk disk = cluster.host(original).disk();
+        SimDisk disk = cluster.internals().processes().host(original).disk();
         failToRecordStarts(disk);
         cluster.startJoining(original, List.of(0, 1, 2));
         requireRunning(original);
         disk.clearFault();
         int clone = cluster.addHost();
-        cluster.putCopy(clone, disk.copy(), cluster.id(original));
+        cluster.internals().putCopy(clone, disk.copy(), cluster.internals().id(original));
         cluster.startJoining(clone, List.of(0, 1, 2));
         requireRefused(clone);
         requireRunning(original);
@@ -197,8 +197,12 @@ class CopiedDirectoryTest {
     @Test
     void aCloneThatCannotRecordItsStartIsRefused() {
         int clone = cluster.addHost();
-        cluster.putCopy(clone, cluster.host(follower).disk().copy(), cluster.id(follower));
-        failToRecordStarts(cluster.host(clone).disk());
+        cluster.internals()
+                .putCopy(
+                        clone,
+                        cluster.internals().processes().host(follower).disk().copy(),
+                        cluster.internals().id(follower));
+        failToRecordStarts(cluster.internals().processes().host(clone).disk());
         cluster.startJoining(clone, List.of(0, 1, 2));
         requireRefused(clone);
         requireRunning(follower);
@@ -218,16 +222,21 @@ class CopiedDirectoryTest {
         for (int host = 0; host < 3; host++) {
             if (host != leader) {
                 long id = host + 1L;
-                cluster.onMember(
-                        leader,
-                        "Raft.change/1",
-                        raft -> raft.change(MemberChanges.none().demote(id)));
+                cluster.internals()
+                        .onMember(
+                                leader,
+                                "Raft.change/1",
+                                raft -> raft.change(MemberChanges.none().demote(id)));
                 until(() -> cluster.member(leader).members().stream()
                         .anyMatch(member -> member.id() == id && member.role() == Member.Role.LEARNER));
             }
         }
         int host = cluster.addHost();
-        cluster.putCopy(host, cluster.host(leader).disk().copy(), leader + 1L);
+        cluster.internals()
+                .putCopy(
+                        host,
+                        cluster.internals().processes().host(leader).disk().copy(),
+                        leader + 1L);
         cluster.startJoining(host, List.of(0, 1, 2));
         propose(20);
         requireRefused(host);
@@ -238,9 +247,9 @@ class CopiedDirectoryTest {
     @Test
     void aDirectoryThatWasMovedToAnotherMachineIsLetInAlsoWhenThePowerFailedBefore() {
         cluster.crash(follower);
-        SimDisk moved = cluster.host(follower).disk().copy();
+        SimDisk moved = cluster.internals().processes().host(follower).disk().copy();
         int host = cluster.addHost();
-        cluster.putCopy(host, moved, follower + 1L);
+        cluster.internals().putCopy(host, moved, follower + 1L);
         cluster.startJoining(host, List.of(0, 1, 2));
         requireRunning(host);
         propose(1);
@@ -262,7 +271,7 @@ class CopiedDirectoryTest {
     /** Released versions neither write the file of starts nor tell any. */
     @Test
     void aMemberMayRunAReleasedVersionInBetween() {
-        SimDisk disk = cluster.host(follower).disk();
+        SimDisk disk = cluster.internals().processes().host(follower).disk();
         for (int i = 0; i < 3; i++) {
             closeAndAwait(follower);
             disk.setFault((operation, path) -> {
@@ -284,7 +293,7 @@ class CopiedDirectoryTest {
         propose(5);
         for (int host = 0; host < 3; host++) {
             cluster.crash(host);
-            cluster.putCopy(host, copies.get(host), host + 1L);
+            cluster.internals().putCopy(host, copies.get(host), host + 1L);
         }
         for (int host = 0; host < 3; host++) {
             cluster.startFirst(host, 3);
@@ -296,7 +305,7 @@ class CopiedDirectoryTest {
 
     @Test
     void aFullDiskKeepsNobodyOut() {
-        SimDisk disk = cluster.host(follower).disk();
+        SimDisk disk = cluster.internals().processes().host(follower).disk();
         disk.setCapacity(disk.usedBytes());
         closeAndAwait(follower);
         restart(follower);

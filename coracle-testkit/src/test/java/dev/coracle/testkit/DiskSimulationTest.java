@@ -2,6 +2,7 @@ package dev.coracle.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.testkit.internal.nemesis.CheckpointFaults;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 

@@ -9,6 +9,7 @@ import dev.coracle.StateMachine;
 import dev.coracle.StoppedMember;
 import dev.coracle.World;
 import dev.coracle.sim.SimDisk;
+import dev.coracle.testkit.internal.base.MemberFiles;
 import dev.coracle.wal.FileSnapshotStore;
 import dev.coracle.wal.WalLogStore;
 import dev.coracle.wal.WalOptions;
@@ -25,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A restore or a recovery dies at each of its operations on the disk, and is repeated. */
 class InterruptedRestoreTest {
-    private static final Path DATA = SimulatedCluster.DIRECTORY;
+    private static final Path DATA = MemberFiles.DIRECTORY;
     private static final long NOW_MILLIS = 1_800_000_000_000L;
     private static final World REAL = World.real();
 
@@ -65,10 +66,10 @@ class InterruptedRestoreTest {
             cluster.run(Duration.ofSeconds(2));
             cluster.member(0).snapshot().join();
             cluster.member(0).propose(1L).join();
-            survivor = cluster.host(0).disk().copy();
+            survivor = cluster.internals().processes().host(0).disk().copy();
         }
         // Where a store with small files can be named.
-        survivor.process().rename(SimulatedCluster.LOG, DATA.resolve("log"));
+        survivor.process().rename(MemberFiles.LOG, DATA.resolve("log"));
         survivor.process().syncDirectory(DATA);
         try (StoppedMember member = open(survivor, 0)) {
             ByteArrayOutputStream out = new ByteArrayOutputStream();

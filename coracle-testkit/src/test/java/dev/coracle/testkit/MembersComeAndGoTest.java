@@ -16,6 +16,7 @@ import dev.coracle.codec.raftify.ChangeConfigResultType;
 import dev.coracle.raft.ConfChangeSingle;
 import dev.coracle.raft.ConfChangeType;
 import dev.coracle.raft.ConfState;
+import dev.coracle.testkit.internal.base.Timing;
 import dev.coracle.transport.grpc.RaftServiceHandler;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -184,7 +185,7 @@ class MembersComeAndGoTest {
             begin(2);
             int staying = cluster.leader();
             int leaving = 1 - staying;
-            cluster.onMember(leaving, "Raft.leave/0", Raft::leave);
+            cluster.internals().onMember(leaving, "Raft.leave/0", Raft::leave);
             until(() -> cluster.stopReason(leaving) != null);
             cluster.crash(staying);
             cluster.startFirst(staying, 2);
@@ -209,9 +210,16 @@ class MembersComeAndGoTest {
         cluster.run(Duration.ofSeconds(1));
         switch (defect) {
             case DOWN -> cluster.crash(host);
-            case DISK_HANGS -> cluster.host(host).hangDisk(Duration.ofDays(1).toNanos());
+            case DISK_HANGS ->
+                cluster.internals()
+                        .processes()
+                        .host(host)
+                        .hangDisk(Duration.ofDays(1).toNanos());
             case APPLY_HANGS ->
-                cluster.host(host).setSlowMachine(Duration.ofDays(1_000).toNanos());
+                cluster.internals()
+                        .processes()
+                        .host(host)
+                        .setSlowMachine(Duration.ofDays(1_000).toNanos());
         }
         if (defect != Defect.DOWN) {
             // A hang begins after the turn that the idle agent has planned already.
@@ -229,7 +237,7 @@ class MembersComeAndGoTest {
     }
 
     private ConfState configuration(int host) {
-        return cluster.node(host).view().configuration();
+        return cluster.internals().node(host).view().configuration();
     }
 
     private RaftException failure(CompletableFuture<?> change) {
@@ -295,7 +303,10 @@ class MembersComeAndGoTest {
         int distant = join(true);
         int leader = cluster.leader();
         cluster.crash((leader + 1) % 3);
-        cluster.network().slowDown(cluster.address(leader), cluster.address(distant), 50_000_000);
+        cluster.internals()
+                .processes()
+                .network()
+                .slowDown(cluster.address(leader), cluster.address(distant), 50_000_000);
         AtomicLong asked = new AtomicLong();
         load(asked, new AtomicLong(), 2_000);
         until(() -> asked.get() > 50);
@@ -313,13 +324,14 @@ class MembersComeAndGoTest {
             cluster.run(Duration.ofSeconds(1));
             int leader = cluster.leader();
             int going = (leader + 1) % voters;
-            long index = cluster.node(leader).view().commit() + step;
-            cluster.onMember(leader, "Raft.change/1", raft -> raft.change(changes.remove(going + 1)));
-            until(() -> cluster.node(leader).view().commit() >= index);
+            long index = cluster.internals().node(leader).view().commit() + step;
+            cluster.internals().onMember(leader, "Raft.change/1", raft -> raft.change(changes.remove(going + 1)));
+            until(() -> cluster.internals().node(leader).view().commit() >= index);
             IntStream.range(0, 4)
                     .filter(host -> host != leader && host != going)
                     .forEach(host -> cluster.cut(leader, host));
-            cluster.onMember(leader, "Raft.propose/1", raft -> member(leader).propose(0L));
+            cluster.internals()
+                    .onMember(leader, "Raft.propose/1", raft -> member(leader).propose(0L));
             cluster.run(Duration.ofMillis(300));
             cluster.crash(leader);
             until(() -> cluster.leader() >= 0);
@@ -363,17 +375,21 @@ class MembersComeAndGoTest {
         ChangeConfigArgs args = new ChangeConfigArgs(
                 List.of(cluster.address(cluster.addHost())), List.of(new ConfChangeSingle(ConfChangeType.ADD_NODE, 0)));
         CompletableFuture<ChangeConfigResponse> answer = new CompletableFuture<>();
-        cluster.network().service(cluster.address(0)).changeConfig(args, new RaftServiceHandler.Reply<>() {
-            @Override
-            public void done(ChangeConfigResponse response) {
-                answer.complete(response);
-            }
+        cluster.internals()
+                .processes()
+                .network()
+                .service(cluster.address(0))
+                .changeConfig(args, new RaftServiceHandler.Reply<>() {
+                    @Override
+                    public void done(ChangeConfigResponse response) {
+                        answer.complete(response);
+                    }
 
-            @Override
-            public void failed(String text) {
-                answer.completeExceptionally(new AssertionError(text));
-            }
-        });
+                    @Override
+                    public void failed(String text) {
+                        answer.completeExceptionally(new AssertionError(text));
+                    }
+                });
         done(answer);
         assertThat(answer.join().resultType()).isEqualTo(ChangeConfigResultType.UNKNOWN_ERROR);
         assertThat(answer.join().error()).contains("learners: 2", "has not stored");
@@ -389,9 +405,9 @@ class MembersComeAndGoTest {
         breakIdle(silent, Defect.DOWN);
         int joiner = join(false);
         assertThat(add(joiner, 1)).isEqualTo(1);
-        long commit = cluster.node(leader).view().commit();
+        long commit = cluster.internals().node(leader).view().commit();
         cluster.run(Duration.ofSeconds(15));
-        assertThat(cluster.node(leader).view().commit())
+        assertThat(cluster.internals().node(leader).view().commit())
                 .as("waiting adds no entries")
                 .isEqualTo(commit);
         assertThat(configuration(leader).learners()).containsExactly(4L);
@@ -497,17 +513,18 @@ class MembersComeAndGoTest {
         int host = cluster.addHost();
         cluster.startJoining(host, List.of(0));
         until(() -> cluster.member(host) != null);
-        long id = cluster.id(host);
+        long id = cluster.internals().id(host);
         int leader = cluster.leader();
-        Duration hang = Duration.ofNanos(3 * Nemesis.TIMEOUT_NANOS);
-        cluster.host((leader + 1) % 3).hangMachine(hang.toNanos());
-        cluster.host((leader + 2) % 3).hangMachine(hang.toNanos());
+        Duration hang = Duration.ofNanos(3 * Timing.ELECTION_NANOS);
+        cluster.internals().processes().host((leader + 1) % 3).hangMachine(hang.toNanos());
+        cluster.internals().processes().host((leader + 2) % 3).hangMachine(hang.toNanos());
         var promotion = member(leader).change(MemberChanges.none().promote(id));
         cluster.run(hang.dividedBy(3));
         cluster.crash(host);
         until(promotion::isDone);
         assertThat(promotion).isCompletedExceptionally();
-        assertThat(cluster.node(leader).view().configuration().learners()).containsExactly(id);
+        assertThat(cluster.internals().node(leader).view().configuration().learners())
+                .containsExactly(id);
     }
 
     @Test
@@ -575,7 +592,8 @@ class MembersComeAndGoTest {
             cluster.startJoining(joiner, List.of(0, 1));
             until(() -> cluster.member(joiner) != null
                     && IntStream.range(0, 3)
-                            .allMatch(host -> cluster.node(host)
+                            .allMatch(host -> cluster.internals()
+                                            .node(host)
                                             .view()
                                             .configuration()
                                             .voters()
@@ -602,7 +620,7 @@ class MembersComeAndGoTest {
         }
         assertThat(add(0, 1)).isEqualTo(1);
         cluster.crash(0);
-        cluster.host(0).replaceDisk();
+        cluster.internals().processes().host(0).replaceDisk();
         cluster.startFounder(0, all);
         until(() -> cluster.member(0) != null);
         assertThat(add(0, 1)).isEqualTo(2);
@@ -639,8 +657,11 @@ class MembersComeAndGoTest {
         }
         asked.incrementAndGet();
         int host = (int) (asked.get() % cluster.hosts());
-        cluster.onMember(
-                host, "Raft.propose/1", member -> member(host).propose(1L).thenRun(acknowledged::incrementAndGet));
+        cluster.internals()
+                .onMember(
+                        host,
+                        "Raft.propose/1",
+                        member -> member(host).propose(1L).thenRun(acknowledged::incrementAndGet));
         cluster.after(Duration.ofMillis(2), () -> load(asked, acknowledged, times - 1));
     }
 }

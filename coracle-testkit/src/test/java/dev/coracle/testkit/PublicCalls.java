@@ -1,10 +1,11 @@
 package dev.coracle.testkit;
 
+import dev.coracle.testkit.internal.check.CallTracker;
 import java.lang.reflect.Modifier;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Names the public instance methods of types as {@link Calls} does. */
+/** Names the public instance methods of types as {@link CallTracker} does. */
 final class PublicCalls {
     private PublicCalls() {}
 

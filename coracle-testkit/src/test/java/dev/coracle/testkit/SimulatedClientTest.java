@@ -78,7 +78,7 @@ class SimulatedClientTest {
             CompletableFuture<ClientSession<Long, Long>> opened = client.openSession();
             assertThat(cluster.runUntilDone(opened, LONG)).isTrue();
             ClientSession<Long, Long> session = opened.join();
-            cluster.network().conditions().lost = 20;
+            cluster.internals().processes().network().conditions().lost = 20;
             for (long i = 1; i <= 40; i++) {
                 CompletableFuture<Long> done = session.propose(1L, LONG);
                 if (random.nextInt(4) == 0) {

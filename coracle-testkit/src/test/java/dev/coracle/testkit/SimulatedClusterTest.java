@@ -139,7 +139,8 @@ class SimulatedClusterTest {
         cluster.runUntil(() -> cluster.member(cluster.leader()) != null, LONG);
         int early = cluster.addHost();
         cluster.startJoining(early, List.of(0, 1, 2));
-        assertThat(cluster.runUntil(() -> cluster.node(early) != null, LONG)).isTrue();
+        assertThat(cluster.runUntil(() -> cluster.internals().node(early) != null, LONG))
+                .isTrue();
         cluster.kill(early);
 
         int late = cluster.addHost();

@@ -7,6 +7,7 @@ import dev.coracle.ClientSession;
 import dev.coracle.ClusterClient;
 import dev.coracle.Raft;
 import dev.coracle.RaftClient;
+import dev.coracle.testkit.internal.nemesis.CheckpointFaults;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.RaftException;
+import dev.coracle.testkit.internal.application.RegisterWorkload;
 import java.time.Duration;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -27,7 +28,7 @@ class SlowVerificationTest {
                     .isNotEmpty()
                     .allMatch(text -> text.endsWith("raise the timeout"));
 
-            cluster.host(slow).hangMachine(LONG.toNanos());
+            cluster.internals().processes().host(slow).hangMachine(LONG.toNanos());
             assertThat(leader.verify(LONG).join().problems())
                     .singleElement()
                     .asString()

@@ -14,6 +14,7 @@ import dev.coracle.StartException;
 import dev.coracle.StateMachine;
 import dev.coracle.StoppedMember;
 import dev.coracle.sim.SimDisk;
+import dev.coracle.testkit.internal.base.MemberFiles;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
@@ -145,9 +146,9 @@ class UpgradeTest {
     void aNewCommandDoesNotReachAnOldLeader() {
         begin(1, 1, 2, 2);
         RaftClient<Long, Long> client = RaftClient.builder(Codec.int64(), Codec.int64())
-                .addresses(cluster.addresses())
+                .addresses(cluster.internals().processes().addresses())
                 .commandVersion(Long::intValue)
-                .open(cluster.bootClient().world());
+                .open(cluster.internals().processes().bootClient().world());
         for (Proposer<Long, Long> way : List.<Proposer<Long, Long>>of(
                 member(1), client, member(1).openSession().join())) {
             assertRefused(way.propose(2L), "node 1 has application version 1");
@@ -202,10 +203,10 @@ class UpgradeTest {
     @Test
     void aMemberThatCannotCloseItsWayBackHoldsTheVersionBack() {
         begin(1, 2, 2, 2);
-        SimDisk disk = cluster.host(2).disk();
+        SimDisk disk = cluster.internals().processes().host(2).disk();
         disk.setCapacity(disk.usedBytes());
         assertRefused(member(0).propose(2L), "node 3 cannot write to its disk");
-        cluster.host(2).recover();
+        cluster.internals().processes().host(2).recover();
         assertThat(member(2).propose(2L).join()).isEqualTo(2);
     }
 
@@ -247,16 +248,17 @@ class UpgradeTest {
         }
         cluster.crash(0);
         ByteArrayOutputStream backup = new ByteArrayOutputStream();
-        cluster.maintain(0, world -> {
-            try (StoppedMember stopped = StoppedMember.open(SimulatedCluster.DIRECTORY, null, world)) {
+        cluster.internals().maintain(0, world -> {
+            try (StoppedMember stopped = StoppedMember.open(MemberFiles.DIRECTORY, null, world)) {
                 stopped.backup(backup);
                 stopped.beginNewCluster();
             }
         });
-        cluster.maintain(
-                cluster.addHost(),
-                world -> StoppedMember.restore(
-                        new ByteArrayInputStream(backup.toByteArray()), SimulatedCluster.DIRECTORY, null, world));
+        cluster.internals()
+                .maintain(
+                        cluster.addHost(),
+                        world -> StoppedMember.restore(
+                                new ByteArrayInputStream(backup.toByteArray()), MemberFiles.DIRECTORY, null, world));
         assertStartRefused(0);
         assertStartRefused(1);
     }

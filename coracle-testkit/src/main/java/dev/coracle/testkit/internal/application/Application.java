@@ -1,0 +1,287 @@
+package dev.coracle.testkit.internal.application;
+
+import dev.coracle.Codec;
+import dev.coracle.CommandRefusedException;
+import dev.coracle.EntryInfo;
+import dev.coracle.Member;
+import dev.coracle.QueryableStateMachine;
+import dev.coracle.Raft;
+import dev.coracle.RaftBuilder;
+import dev.coracle.RaftListener;
+import dev.coracle.StateMachine;
+import dev.coracle.raft.Check;
+import dev.coracle.testkit.Fault;
+import dev.coracle.testkit.Simulation;
+import dev.coracle.testkit.Workload;
+import dev.coracle.testkit.internal.base.BugError;
+import dev.coracle.testkit.internal.base.BugException;
+import dev.coracle.testkit.internal.base.Numbered;
+import dev.coracle.testkit.internal.check.CommandLedger;
+import dev.coracle.testkit.internal.check.SkipSettings;
+import dev.coracle.testkit.internal.world.Host;
+import dev.coracle.testkit.internal.world.SimProcess;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The application that the members of a {@link Simulation} run: a workload's state machine behind numbered requests. Its
+ * queries, checks, codecs and listeners throw at random on a host with {@link Fault#APPLICATION_THROWS}.
+ */
+public final class Application<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
+    /** Precedes the index of the last command in each snapshot, so that it is found without the product's readers. */
+    private static final String MARKER = "<last command at>";
+
+    private final Workload<C, R, S> workload;
+    private final CommandLedger ledger;
+    private final Releases releases;
+    private final SplittableRandom random;
+    private final Codec<Numbered<C>> commands;
+    private final Codec<Numbered<R>> results;
+
+    /** Whether the command check may refuse a command that is applied already, as a check for duplicate keys does. */
+    private final boolean refusesDuplicates;
+
+    private final Map<Integer, Function<? super S, ? extends R>> queries = new HashMap<>();
+
+    private final Map<Integer, Consumer<Host>> emptyQueries = new HashMap<>();
+
+    /** The requests whose results no member can encode. */
+    private final BitSet unencodable = new BitSet();
+    /** The requests for which {@code apply} throws. */
+    private final BitSet throwing = new BitSet();
+
+    /** The index of the last command that any process on a host has applied. */
+    private final Map<Host, Long> reached = new HashMap<>();
+
+    private Consumer<Host> atQuery = host -> {};
+    private int requests;
+
+    public Application(Workload<C, R, S> workload, CommandLedger ledger, Releases releases, SplittableRandom random) {
+        this.workload = workload;
+        this.ledger = ledger;
+        this.releases = releases;
+        this.random = random;
+        this.commands = Numbered.codec(workload.commands());
+        this.results = Numbered.codec(workload.results());
+        this.refusesDuplicates = random.nextInt(3) == 0;
+    }
+
+    public Codec<Numbered<C>> commands() {
+        return commands;
+    }
+
+    public Codec<Numbered<R>> results() {
+        return results;
+    }
+
+    public void setAtQuery(Consumer<Host> observer) {
+        atQuery = observer;
+    }
+
+    /** Makes the machine of a member; {@code adapter} returns what gets the commands of the workload's machine. */
+    public Machine newMachine(Host host, UnaryOperator<StateMachine<C, R>> adapter) {
+        return new Machine(host, adapter);
+    }
+
+    /** Numbers an action that is sent by way of a host. */
+    public Numbered<C> request(Workload.Action<C, R, S> action, Host asked) {
+        int number = ++requests;
+        releases.assign(number, true);
+        Function<? super S, ? extends R> query = action.query();
+        if (query != null) {
+            queries.put(number, query);
+        }
+        throwing.set(number, query == null && asked.takeThrowingCommand());
+        unencodable.set(number, asked.applicationThrows() && random.nextInt(4) == 0);
+        return new Numbered<>(number, action.command());
+    }
+
+    /** A command that goes through the log and leaves the workload's state as it is. */
+    public Numbered<C> emptyWrite() {
+        releases.assign(++requests, false);
+        return new Numbered<>(requests, null);
+    }
+
+    /** A query that does not look at the workload's state, and runs some code on the host that answers it. */
+    public Numbered<C> emptyQuery(Consumer<Host> code) {
+        emptyQueries.put(++requests, code);
+        return new Numbered<>(requests, null);
+    }
+
+    public boolean throwsInApply(Numbered<C> request) {
+        return throwing.get(request.number());
+    }
+
+    public long lastAppliedOn(Host host) {
+        return reached.getOrDefault(host, 0L);
+    }
+
+    /** The index of the last command in the state that a backup holds; 0 if it holds none. */
+    public static long lastIndexIn(byte[] backup) {
+        String text = new String(backup, StandardCharsets.ISO_8859_1);
+        long last = 0;
+        // The tables of a checkpoint hold older states too.
+        for (int at = text.indexOf(MARKER); at >= 0; at = text.indexOf(MARKER, at + 1)) {
+            last = Math.max(last, ByteBuffer.wrap(backup).getLong(at + MARKER.length()));
+        }
+        return last;
+    }
+
+    /** A member's state machine with its own type. */
+    @SuppressWarnings("unchecked") // All members' machines come from newMachine.
+    public Machine machine(StateMachine<Numbered<C>, Numbered<R>> ofMember) {
+        return (Machine) ofMember;
+    }
+
+    /** Configures the member on a host. */
+    public RaftBuilder<Numbered<C>, Numbered<R>, StateMachine<Numbered<C>, Numbered<R>>> builder(
+            Host host, StateMachine<Numbered<C>, Numbered<R>> machine) {
+        return Raft.builder(
+                        machine,
+                        Codec.of(commands::encode, bytes -> decode(host, bytes)),
+                        Codec.of(this::encode, results::decode))
+                .applicationVersion(releases.install(host))
+                .commandVersion(releases::neededBy)
+                .commandCheck(command -> check(host, command))
+                .listener(new RaftListener() {
+                    @Override
+                    public void onLeaderChanged(Optional<Member> leader) {
+                        maybeThrow(host);
+                    }
+                });
+    }
+
+    private Numbered<C> decode(Host host, byte[] bytes) {
+        // A member that cannot decode a committed command stops, as it should.
+        SimProcess process = host.process();
+        if (process != null && !process.isApplying()) {
+            maybeThrow(host);
+        }
+        return commands.decode(bytes);
+    }
+
+    private byte[] encode(Numbered<R> result) {
+        if (unencodable.get(result.number())) {
+            // Alike on all members, whose tables of sessions record it.
+            throwSomething(result.number());
+        }
+        return results.encode(result);
+    }
+
+    private void check(Host host, Numbered<C> command) {
+        maybeThrow(host);
+        if (refusesDuplicates && ledger.indexOf(command.number()) != 0 && random.nextBoolean()) {
+            throw new CommandRefusedException("the key exists already");
+        }
+    }
+
+    private void maybeThrow(Host host) {
+        if (host.applicationThrows() && random.nextInt(3) == 0) {
+            throwSomething(random.nextInt(4));
+        }
+    }
+
+    private void throwSomething(int choice) {
+        switch (choice % 4) {
+            case 0 -> throw new CommandRefusedException("a simulated refusal");
+            case 1 -> throw new BugException();
+            default -> throw new BugError();
+        }
+    }
+
+    /** The state machine of one run of a member. */
+    public final class Machine implements QueryableStateMachine<Numbered<C>, Numbered<R>> {
+        private final S state = workload.newMachine();
+        private final StateMachine<C, R> applied;
+        private final Host host;
+        private long lastIndex;
+
+        private Machine(Host host, UnaryOperator<StateMachine<C, R>> adapter) {
+            this.host = host;
+            this.applied = adapter.apply(state);
+        }
+
+        /** The index of the last command in this state. */
+        public long lastIndex() {
+            return lastIndex;
+        }
+
+        @Override
+        public Numbered<R> apply(Numbered<C> request) {
+            throw Check.unreachable("members pass the entry with each command");
+        }
+
+        @Override
+        public Numbered<R> apply(Numbered<C> request, EntryInfo entry) {
+            if (throwsInApply(request)) {
+                throw new SkipSettings.BadCommandException(request.number(), entry.index());
+            }
+            releases.onApplied(host, request);
+            C command = request.value();
+            R result = command == null ? null : applied.apply(command, entry);
+            ledger.onApplied(request.number(), entry.index());
+            reach(entry.index());
+            return new Numbered<>(request.number(), result);
+        }
+
+        @Override
+        public Numbered<R> query(Numbered<C> request) {
+            atQuery.accept(host);
+            maybeThrow(host);
+            Consumer<Host> code = emptyQueries.get(request.number());
+            if (code != null) {
+                code.accept(host);
+                return new Numbered<>(request.number(), null);
+            }
+            return new Numbered<>(
+                    request.number(),
+                    Objects.requireNonNull(queries.get(request.number())).apply(state));
+        }
+
+        @Override
+        public PinnedState snapshot() {
+            long pinnedIndex = lastIndex;
+            PinnedState pinned = applied.snapshot();
+            return new PinnedState() {
+                @Override
+                public void writeTo(OutputStream out) throws IOException {
+                    out.write(MARKER.getBytes(StandardCharsets.ISO_8859_1));
+                    new DataOutputStream(out).writeLong(pinnedIndex);
+                    pinned.writeTo(out);
+                }
+
+                @Override
+                public void close() {
+                    pinned.close();
+                }
+            };
+        }
+
+        @Override
+        public void restore(InputStream in) throws IOException {
+            in.skipNBytes(MARKER.length());
+            reach(new DataInputStream(in).readLong());
+            applied.restore(in);
+        }
+
+        private void reach(long index) {
+            lastIndex = index;
+            reached.merge(host, index, Math::max);
+        }
+    }
+}

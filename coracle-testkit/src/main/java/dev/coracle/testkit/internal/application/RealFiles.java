@@ -1,0 +1,213 @@
+package dev.coracle.testkit.internal.application;
+
+import dev.coracle.DiskStateMachine;
+import dev.coracle.EntryInfo;
+import dev.coracle.StateMachine;
+import dev.coracle.testkit.internal.world.SimProcess;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.File;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import java.util.zip.CRC32C;
+import java.util.zip.CheckedOutputStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs an application's {@link DiskStateMachine}s, which need real files, in a temporary directory.
+ *
+ * <p>The files stay outside of the simulated world, since an engine's bytes differ from run to run and would change the
+ * seed's timing. A member sees a machine on the heap, whose snapshot holds the number of commands and the digest. That number
+ * names a checkpoint here, made by the first machine that was asked for it.
+ */
+public final class RealFiles implements AutoCloseable {
+    /** A checkpoint's directory, and the checksum that each of its files had at first. */
+    private record Checkpoint(Path directory, Map<String, Long> files) {
+        static final Checkpoint EMPTY = new Checkpoint(Path.of(""), Map.of());
+
+        void requireUnchanged() throws IOException {
+            for (Map.Entry<String, Long> file : files.entrySet()) {
+                if (checksum(out -> Files.copy(directory.resolve(file.getKey()), out)) != file.getValue()) {
+                    throw new IOException(file.getKey() + " has changed since it is in a checkpoint: checkpoint must"
+                            + " copy such a file, and neverChanges must be false for it");
+                }
+            }
+        }
+    }
+
+    private final Map<Long, Checkpoint> checkpoints = new HashMap<>();
+    private @Nullable Path root;
+    private int directories;
+
+    /** Returns a machine that is open for as long as a new process lives. */
+    public <C, R extends @Nullable Object> StateMachine<C, R> adapt(
+            DiskStateMachine<C, R> machine, SimProcess process) {
+        Adapter<C, R> adapter = new Adapter<>(machine);
+        process.after(0, () -> adapter.switchTo(Checkpoint.EMPTY));
+        process.atEnd(() -> adapter.switchTo(null));
+        return adapter;
+    }
+
+    /** Removes all files. The processes must have ended. */
+    @Override
+    public void close() {
+        try {
+            if (root != null) {
+                delete(root);
+                root = null;
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private Path newName() throws IOException {
+        if (root == null) {
+            root = Files.createTempDirectory("coracle-simulation-");
+        }
+        return root.resolve(String.valueOf(directories++));
+    }
+
+    private static List<Path> tree(Path directory) throws IOException {
+        try (Stream<Path> paths = Files.walk(directory)) {
+            return paths.sorted(Comparator.reverseOrder()).toList();
+        }
+    }
+
+    private static void delete(Path directory) throws IOException {
+        for (Path path : tree(directory)) {
+            Files.delete(path);
+        }
+    }
+
+    private static long checksum(StateMachine.PinnedState bytes) throws IOException {
+        CRC32C checksum = new CRC32C();
+        try (bytes) {
+            bytes.writeTo(new CheckedOutputStream(OutputStream.nullOutputStream(), checksum));
+        }
+        return checksum.getValue();
+    }
+
+    private final class Adapter<C, R extends @Nullable Object> implements StateMachine<C, R> {
+        private final DiskStateMachine<C, R> machine;
+
+        /** Null while the machine is closed. */
+        private @Nullable Path directory;
+
+        private Checkpoint origin = Checkpoint.EMPTY;
+        private long commands;
+
+        Adapter(DiskStateMachine<C, R> machine) {
+            this.machine = machine;
+        }
+
+        @Override
+        public R apply(C command) {
+            commands++;
+            return machine.apply(command);
+        }
+
+        @Override
+        public R apply(C command, EntryInfo entry) {
+            commands++;
+            return machine.apply(command, entry);
+        }
+
+        @Override
+        public PinnedState snapshot() {
+            long pinned = commands;
+            try {
+                if (!checkpoints.containsKey(pinned)) {
+                    checkpoints.put(pinned, checkpoint());
+                }
+                long digest = digest();
+                return out -> {
+                    new DataOutputStream(out).writeLong(pinned);
+                    new DataOutputStream(out).writeLong(digest);
+                };
+            } catch (Exception e) {
+                // As in production, this fails only the snapshot.
+                return out -> {
+                    throw new IOException("the checkpoint after command " + pinned + " has failed: " + e, e);
+                };
+            }
+        }
+
+        private Checkpoint checkpoint() throws Exception {
+            Path target = newName();
+            machine.checkpoint(target);
+            origin.requireUnchanged();
+            Map<String, Long> files = new TreeMap<>();
+            for (Path file : tree(target)) {
+                if (!Files.isDirectory(file)) {
+                    String name = target.relativize(file).toString().replace(File.separatorChar, '/');
+                    files.put(name, checksum(out -> Files.copy(file, out)));
+                }
+            }
+            return new Checkpoint(target, files);
+        }
+
+        private long digest() throws IOException {
+            Optional<PinnedState> digest = machine.digest();
+            return digest.isPresent() ? checksum(digest.get()) : 0;
+        }
+
+        @Override
+        public void restore(InputStream in) throws IOException {
+            DataInputStream data = new DataInputStream(in);
+            commands = data.readLong();
+            switchTo(Objects.requireNonNull(checkpoints.get(commands)));
+            if (digest() != data.readLong()) {
+                throw new IllegalStateException("the digest after open differs from that before the checkpoint");
+            }
+        }
+
+        /** Closes the machine if it is open, and opens it on a checkpoint if there is one. */
+        void switchTo(@Nullable Checkpoint checkpoint) {
+            try {
+                Path old = directory;
+                directory = null;
+                if (old != null) {
+                    machine.close();
+                    delete(old);
+                }
+                if (checkpoint != null) {
+                    Path filled = fill(checkpoint);
+                    machine.open(filled);
+                    directory = filled;
+                    origin = checkpoint;
+                }
+            } catch (Exception e) {
+                throw new IllegalStateException("the machine cannot be closed or opened: " + e, e);
+            }
+        }
+
+        private Path fill(Checkpoint checkpoint) throws IOException {
+            Path target = Files.createDirectory(newName());
+            checkpoint.requireUnchanged();
+            for (String name : checkpoint.files().keySet()) {
+                Path from = checkpoint.directory().resolve(name);
+                Path to = target.resolve(name);
+                Files.createDirectories(to.getParent());
+                if (machine.neverChanges(name)) {
+                    Files.createLink(to, from);
+                } else {
+                    Files.copy(from, to);
+                }
+            }
+            return target;
+        }
+    }
+}

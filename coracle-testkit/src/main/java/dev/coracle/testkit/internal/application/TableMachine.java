@@ -1,0 +1,181 @@
+package dev.coracle.testkit.internal.application;
+
+import dev.coracle.DiskStateMachine;
+import dev.coracle.EntryInfo;
+import dev.coracle.node.Disk;
+import dev.coracle.testkit.Invariant;
+import dev.coracle.testkit.internal.base.BugException;
+import dev.coracle.testkit.internal.check.StateMachineChecker;
+import dev.coracle.testkit.internal.world.Host;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes a machine on the heap one on disk, for one run of a member, by keeping its state in {@link Tables}. It checks {@link
+ * Invariant#OPEN_BEFORE_USE}.
+ */
+final class TableMachine<C, R extends @Nullable Object> implements DiskStateMachine<C, R> {
+    /** What all machines of a cluster do wrong. Each mistake alone must be harmless. */
+    enum Mistake {
+        NONE,
+        LINKS_MANIFEST,
+        CLAIMS_MANIFEST_NEVER_CHANGES
+    }
+
+    private static final int COMMANDS_PER_FLUSH = 20;
+
+    private final StateMachineChecker<C, R>.CheckedMachine machine;
+    private final DiskMachines all;
+    private final Host host;
+    private final Disk disk;
+    private final SplittableRandom random;
+    private @Nullable Tables tables;
+    private boolean wasOpen;
+    private int pins;
+
+    TableMachine(
+            StateMachineChecker<C, R>.CheckedMachine machine,
+            DiskMachines all,
+            Host host,
+            Disk disk,
+            SplittableRandom random) {
+        this.machine = machine;
+        this.all = all;
+        this.host = host;
+        this.disk = disk;
+        this.random = random;
+    }
+
+    @Override
+    public void open(Path directory) throws IOException {
+        requireClosed("is opened");
+        Tables opened = new Tables(disk, directory, random);
+        byte[] state = opened.load();
+        if (state != null) {
+            machine.restore(new ByteArrayInputStream(state));
+            all.onLoaded(wasOpen);
+        }
+        tables = opened;
+        wasOpen = true;
+    }
+
+    @Override
+    public R apply(C command) {
+        requireOpen("apply");
+        return machine.apply(command);
+    }
+
+    @Override
+    public R apply(C command, EntryInfo entry) {
+        Tables open = requireOpen("apply");
+        R result = machine.apply(command, entry);
+        if (random.nextInt(COMMANDS_PER_FLUSH) == 0) {
+            try {
+                open.flush(machine.save(), all.compacts());
+            } catch (IOException e) {
+                // The state is still in memory, and the next flush writes it.
+            }
+        }
+        return result;
+    }
+
+    @Override
+    public void checkpoint(Path target) throws IOException {
+        Tables open = requireOpen("checkpoint");
+        require(!disk.exists(target), "is to create " + target + ", which exists");
+        beforePin();
+        boolean fails = host.takeFailedCheckpoint();
+        if (fails && random.nextBoolean()) {
+            throw new BugException();
+        }
+        open.flush(machine.save(), all.compacts());
+        open.linkInto(target);
+        if (fails) {
+            throw new IOException("a simulated failure in the middle of a checkpoint");
+        }
+        if (all.mistake() == Mistake.LINKS_MANIFEST) {
+            open.linkManifestInto(target);
+        } else {
+            open.copyManifestInto(target);
+        }
+        all.onTaken();
+    }
+
+    @Override
+    public boolean neverChanges(String file) {
+        return Tables.isTable(file) || all.mistake() == Mistake.CLAIMS_MANIFEST_NEVER_CHANGES;
+    }
+
+    @Override
+    public Optional<PinnedState> digest() {
+        requireOpen("digest");
+        beforePin();
+        byte[] state = machine.save();
+        return all.hasDigests() ? Optional.of(counted(out -> out.write(state))) : Optional.empty();
+    }
+
+    @Override
+    public PinnedState snapshot() {
+        requireOpen("snapshot");
+        return all.comesFromHeap() ? counted(machine.snapshot()) : DiskStateMachine.super.snapshot();
+    }
+
+    @Override
+    public void restore(InputStream in) throws IOException {
+        requireOpen("restore");
+        require(all.comesFromHeap(), "is to restore a snapshot, and no machine was ever on the heap");
+        machine.restore(in);
+    }
+
+    @Override
+    public void close() {
+        requireOpen("close");
+        require(pins == 0, "is closed while a state is pinned");
+        tables = null;
+    }
+
+    private void beforePin() {
+        Objects.requireNonNull(host.process()).beforePin();
+    }
+
+    private PinnedState counted(PinnedState pinned) {
+        pins++;
+        return new PinnedState() {
+            @Override
+            public void writeTo(OutputStream out) throws IOException {
+                pinned.writeTo(out);
+            }
+
+            @Override
+            public void close() {
+                pins--;
+                pinned.close();
+            }
+        };
+    }
+
+    Tables requireOpen(String call) {
+        require(tables != null, "is not open, and " + call + " is called");
+        if (tables == null) {
+            throw new IllegalStateException("the machine is not open");
+        }
+        return tables;
+    }
+
+    void requireClosed(String event) {
+        require(tables == null, event + " while it is open");
+    }
+
+    private void require(boolean holds, String otherwise) {
+        if (!holds) {
+            all.violated(Invariant.OPEN_BEFORE_USE, "the machine on " + host.address() + " " + otherwise);
+        }
+    }
+}

@@ -1,0 +1,149 @@
+package dev.coracle.testkit.internal.application;
+
+import dev.coracle.node.Disk;
+import dev.coracle.node.DiskFile;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The files of a simulated engine that treats them as an LSM store does: tables that never change, and a manifest that lists
+ * them and is written in place. Nothing is synced. The newest table holds the whole state, but all must be intact.
+ */
+public final class Tables {
+    public static final String MANIFEST = "MANIFEST";
+    public static final String TABLES = "tables";
+
+    private static final int BLOCK_BYTES = 512;
+
+    /** A file is not as the engine wrote it. */
+    static final class DamagedException extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        DamagedException(Path file) {
+            super("the engine's file " + file + " is damaged");
+        }
+    }
+
+    private final Disk disk;
+    private final Path directory;
+    private final SplittableRandom random;
+
+    /** The checksum of each table by its number, the oldest first. */
+    private final Map<Integer, Integer> live = new LinkedHashMap<>();
+
+    Tables(Disk disk, Path directory, SplittableRandom random) {
+        this.disk = disk;
+        this.directory = directory;
+        this.random = random;
+    }
+
+    static boolean isTable(String file) {
+        return file.startsWith(TABLES + "/");
+    }
+
+    /** Checks all files, and returns the state; null if the directory is empty. */
+    byte @Nullable [] load() throws IOException {
+        if (disk.list(directory).isEmpty()) {
+            return null;
+        }
+        ByteBuffer manifest = ByteBuffer.wrap(read(directory.resolve(MANIFEST)));
+        byte[] newest = null;
+        while (manifest.remaining() >= 2 * Integer.BYTES) {
+            int number = manifest.getInt();
+            newest = read(table(directory, number));
+            if (checksum(newest) != manifest.getInt()) {
+                throw new DamagedException(table(directory, number));
+            }
+            live.put(number, checksum(newest));
+        }
+        if (newest == null) {
+            throw new DamagedException(directory.resolve(MANIFEST));
+        }
+        ByteBuffer table = ByteBuffer.wrap(newest);
+        byte[] state = new byte[table.getInt()];
+        table.get(state);
+        return state;
+    }
+
+    /** Adds a table, and now and then compacts. It gets the lowest free name, and often the size that this name had before. */
+    void flush(byte[] state, boolean mayCompact) throws IOException {
+        int number = 1;
+        while (live.containsKey(number)) {
+            number++;
+        }
+        byte[] bytes = new byte[((Integer.BYTES + state.length) / BLOCK_BYTES + 1 + random.nextInt(2)) * BLOCK_BYTES];
+        random.nextBytes(bytes);
+        ByteBuffer.wrap(bytes).putInt(state.length).put(state);
+        disk.createDirectories(directory.resolve(TABLES));
+        if (disk.exists(table(directory, number))) {
+            disk.delete(table(directory, number));
+        }
+        write(table(directory, number), bytes);
+        if (mayCompact && live.size() > random.nextInt(12)) {
+            Integer[] compacted = live.keySet().toArray(Integer[]::new);
+            for (int old : compacted) {
+                live.remove(old);
+                disk.delete(table(directory, old));
+            }
+        }
+        live.put(number, checksum(bytes));
+        ByteBuffer manifest = ByteBuffer.allocate(live.size() * 2 * Integer.BYTES);
+        live.forEach((each, checksum) -> manifest.putInt(each).putInt(checksum));
+        write(directory.resolve(MANIFEST), manifest.array());
+    }
+
+    /** Links the tables into a new directory, or copies them if the disk has no links. */
+    void linkInto(Path target) throws IOException {
+        disk.createDirectories(target.resolve(TABLES));
+        for (int number : live.keySet()) {
+            link(table(directory, number), table(target, number));
+        }
+    }
+
+    /** A mistake, since the manifest changes. */
+    void linkManifestInto(Path target) throws IOException {
+        link(directory.resolve(MANIFEST), target.resolve(MANIFEST));
+    }
+
+    private void link(Path file, Path name) throws IOException {
+        try {
+            disk.link(file, name);
+        } catch (IOException e) {
+            write(name, read(file));
+        }
+    }
+
+    void copyManifestInto(Path target) throws IOException {
+        write(target.resolve(MANIFEST), read(directory.resolve(MANIFEST)));
+    }
+
+    private static Path table(Path root, int number) {
+        return root.resolve(TABLES + "/" + number + ".table");
+    }
+
+    private static int checksum(byte[] bytes) {
+        CRC32C checksum = new CRC32C();
+        checksum.update(bytes);
+        return (int) checksum.getValue();
+    }
+
+    private byte[] read(Path path) throws IOException {
+        try (DiskFile file = disk.open(path, Disk.Mode.READ)) {
+            ByteBuffer bytes = ByteBuffer.allocate((int) file.size());
+            file.read(bytes, 0);
+            return bytes.array();
+        }
+    }
+
+    private void write(Path path, byte[] bytes) throws IOException {
+        try (DiskFile file = disk.open(path, Disk.Mode.CREATE_OR_TRUNCATE)) {
+            file.write(ByteBuffer.wrap(bytes), 0);
+        }
+    }
+}

@@ -1,0 +1,52 @@
+package dev.coracle.testkit.internal.base;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.turbo.TurboFilter;
+import ch.qos.logback.core.spi.FilterReply;
+import java.util.function.Supplier;
+import org.slf4j.LoggerFactory;
+import org.slf4j.Marker;
+
+/**
+ * Drops the log lines of simulated members, whose failures are intended. Other threads and the application's loggers are
+ * not affected. SLF4J has no means for this, so it needs Logback as the provider.
+ */
+public final class MutedLogs {
+    private static final boolean HAS_LOGBACK =
+            LoggerFactory.getILoggerFactory().getClass().getName().equals("ch.qos.logback.classic.LoggerContext");
+
+    private MutedLogs() {}
+
+    /** Mutes this thread, and those that it starts, while some code runs. */
+    public static <T> T during(Supplier<T> code) {
+        return HAS_LOGBACK ? Filter.during(code) : code.get();
+    }
+
+    /** Loaded only if Logback is present. */
+    private static final class Filter extends TurboFilter {
+        private static final ThreadLocal<Filter> CURRENT = new InheritableThreadLocal<>();
+
+        public static <T> T during(Supplier<T> code) {
+            LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
+            Filter filter = new Filter();
+            CURRENT.set(filter);
+            context.addTurboFilter(filter);
+            try {
+                return code.get();
+            } finally {
+                context.getTurboFilterList().remove(filter);
+                CURRENT.remove();
+            }
+        }
+
+        @Override
+        public FilterReply decide(
+                Marker marker, Logger logger, Level level, String format, Object[] values, Throwable thrown) {
+            return equals(CURRENT.get()) && logger.getName().startsWith("dev.coracle")
+                    ? FilterReply.DENY
+                    : FilterReply.NEUTRAL;
+        }
+    }
+}

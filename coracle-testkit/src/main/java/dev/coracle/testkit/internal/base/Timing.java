@@ -1,0 +1,20 @@
+package dev.coracle.testkit.internal.base;
+
+import java.time.Duration;
+
+/** The times that all simulated clusters share. */
+public final class Timing {
+    /** The length of a tick, unless a test sets another. */
+    public static final Duration TICK = Duration.ofMillis(10);
+
+    /** The election timeout, which is ten ticks. */
+    public static final long ELECTION_NANOS = 10 * TICK.toNanos();
+
+    /** The timeout of a request whose caller gives none, unless a test sets another. */
+    public static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(1);
+
+    /** How long a cluster may take to recover after all faults have ended. */
+    public static final Duration RECOVERY_LIMIT = Duration.ofSeconds(60);
+
+    private Timing() {}
+}

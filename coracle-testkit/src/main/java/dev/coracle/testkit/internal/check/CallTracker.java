@@ -1,0 +1,143 @@
+package dev.coracle.testkit.internal.check;
+
+import dev.coracle.RaftException;
+import dev.coracle.node.StorageException;
+import dev.coracle.testkit.Invariant;
+import dev.coracle.testkit.internal.base.BugError;
+import dev.coracle.testkit.internal.base.BugException;
+import dev.coracle.testkit.internal.base.ViolationSink;
+import dev.coracle.testkit.internal.world.SimProcess;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes calls of the public API within simulated processes, and checks that each ends by its deadline. A call is named by its
+ * class, method and number of parameters: {@code Raft.read/3}.
+ */
+public final class CallTracker {
+    /** How long a process that is not paused may take to report that a deadline has passed. */
+    private static final long GRACE_NANOS = 100_000_000;
+
+    /** A call that blocks its thread. */
+    public interface Blocking<T> {
+        T call() throws IOException, StorageException;
+    }
+
+    private record Pending(SimProcess process, String name, CompletableFuture<?> outcome) {}
+
+    private final ViolationSink violations;
+    private final Set<String> made = new TreeSet<>();
+    private final Set<Pending> pending = new LinkedHashSet<>();
+
+    public CallTracker(ViolationSink violations) {
+        this.violations = violations;
+    }
+
+    /** The names of the calls that were made so far. */
+    public Set<String> made() {
+        return new TreeSet<>(made);
+    }
+
+    /** The names of the calls that have not ended although their processes still run. */
+    public List<String> pending() {
+        pending.removeIf(call -> call.process.hasEnded());
+        return pending.stream().map(Pending::name).toList();
+    }
+
+    /** Makes a call as soon as the process runs. The future does not complete if the process ends first. */
+    public <T extends @Nullable Object> CompletableFuture<T> make(
+            SimProcess process,
+            String name,
+            Duration timeout,
+            Supplier<? extends CompletableFuture<? extends T>> call) {
+        CompletableFuture<T> outcome = new CompletableFuture<>();
+        process.after(0, () -> {
+            watch(new Pending(process, name, outcome), timeout);
+            try {
+                var unused = call.get().whenComplete((result, failure) -> {
+                    if (failure == null) {
+                        outcome.complete(result);
+                    } else {
+                        outcome.completeExceptionally(failure);
+                    }
+                });
+            } catch (BugException | BugError e) {
+                // The caller's own check threw on the caller's own thread.
+                outcome.completeExceptionally(e);
+            }
+        });
+        return outcome;
+    }
+
+    /** The same for a call that blocks. */
+    public <T> CompletableFuture<T> block(SimProcess process, String name, Duration timeout, Blocking<T> call) {
+        CompletableFuture<T> outcome = new CompletableFuture<>();
+        process.start(() -> {
+            watch(new Pending(process, name, outcome), timeout);
+            try {
+                outcome.complete(call.call());
+            } catch (IOException | StorageException | RaftException e) {
+                outcome.completeExceptionally(e);
+            }
+        });
+        return outcome;
+    }
+
+    /** The same for a call that returns at once, without a result. */
+    public void run(SimProcess process, String name, Runnable call) {
+        made.add(name);
+        process.after(0, call);
+    }
+
+    /** Runs a check on the outcome of a call. Unlike {@code whenComplete}, it does not swallow what the check throws. */
+    public <T extends @Nullable Object> void onEnd(
+            CompletableFuture<T> call, Consumer<T> done, Consumer<RaftException> failed) {
+        var unused = call.whenComplete((result, failure) -> {
+            try {
+                if (failure == null) {
+                    done.accept(result);
+                } else {
+                    failed.accept(RaftException.of(failure));
+                }
+            } catch (ClassCastException e) {
+                violations.report(
+                        Invariant.CERTAINTY, "a call ended with the result of another one: " + e.getMessage());
+            } catch (RuntimeException e) {
+                violations.report(Invariant.SIMULATION, "checking the outcome of a call failed: " + e);
+            }
+        });
+    }
+
+    /** Notes a call that returns at once. */
+    public void note(String name) {
+        made.add(name);
+    }
+
+    /** Checks that a call ends in time which a process is making itself. */
+    public void watch(SimProcess process, String name, Duration timeout, CompletableFuture<?> outcome) {
+        watch(new Pending(process, name, outcome), timeout);
+    }
+
+    private void watch(Pending call, Duration timeout) {
+        made.add(call.name);
+        pending.add(call);
+        var unused = call.outcome.whenComplete((result, failure) -> pending.remove(call));
+        Runnable check = () -> {
+            if (!call.outcome.isDone()) {
+                violations.report(
+                        Invariant.EVERY_REQUEST_ENDS,
+                        call.name + " at " + call.process.host().address() + " has outlived its timeout of " + timeout);
+            }
+        };
+        // The host's clock may be slow by a tenth.
+        call.process.after(timeout.toNanos() * 9 / 8, () -> call.process.afterUnpaused(GRACE_NANOS, check));
+    }
+}

@@ -1,0 +1,79 @@
+package dev.coracle.testkit.internal.check;
+
+import dev.coracle.RaftBuilder;
+import dev.coracle.testkit.Fault;
+import dev.coracle.testkit.Invariant;
+import dev.coracle.testkit.internal.base.MemberFiles;
+import dev.coracle.testkit.internal.base.ViolationSink;
+import dev.coracle.testkit.internal.world.Host;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** Skips the entries that stopped members name, as the guide tells an operator to, and checks {@link Invariant#SKIPPED_ONCE}. */
+public final class SkipSettings {
+    private static final Pattern ADVICE = Pattern.compile("skipEntry set to \"(\\p{XDigit}+):(\\d+)\"");
+
+    /** Thrown by {@code apply} for a command of {@link Fault#THROWING_COMMAND}. */
+    public static final class BadCommandException extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        private final int request;
+        private final long index;
+
+        public BadCommandException(int request, long index) {
+            this.request = request;
+            this.index = index;
+        }
+    }
+
+    private final ViolationSink violations;
+    /** The index at which each request has thrown. */
+    private final Map<Integer, Long> indexes = new TreeMap<>();
+    /** The indexes that the latest start on each host was given. */
+    private final Map<Host, List<Long>> given = new HashMap<>();
+
+    private String clusterId = "";
+
+    public SkipSettings(ViolationSink violations) {
+        this.violations = violations;
+    }
+
+    public boolean isEmpty() {
+        return indexes.isEmpty();
+    }
+
+    /** Configures a start. An empty directory gets no setting, so joiners that replay the entry stop once. */
+    public void configure(Host host, RaftBuilder<?, ?, ?> builder) {
+        byte[] file = host.disk().durableBytes(MemberFiles.DIRECTORY.resolve("cluster"), 0, Integer.MAX_VALUE);
+        boolean sameCluster =
+                file != null && new String(file, StandardCharsets.UTF_8).contains("cluster-id=" + clusterId + "\n");
+        List<Long> skipped = sameCluster ? List.copyOf(indexes.values()) : List.of();
+        skipped.forEach(index -> builder.skipEntry(clusterId + ":" + index));
+        given.put(host, skipped);
+    }
+
+    /** Reads why a member stopped or did not start, and returns whether a throwing command was the cause. */
+    public boolean onStop(Host host, String text, @Nullable Throwable cause) {
+        if (!(cause instanceof BadCommandException bad)) {
+            return false;
+        }
+        Matcher advice = ADVICE.matcher(text);
+        if (!advice.find() || Long.parseLong(advice.group(2)) != bad.index) {
+            violations.report(Invariant.SKIPPED_ONCE, "the stop does not name entry " + bad.index + ": " + text);
+        } else if (indexes.getOrDefault(bad.request, bad.index) != bad.index
+                || given.getOrDefault(host, List.of()).contains(bad.index)) {
+            violations.report(
+                    Invariant.SKIPPED_ONCE, "the skipped request " + bad.request + " is applied at " + bad.index);
+        } else {
+            clusterId = advice.group(1);
+            indexes.put(bad.request, bad.index);
+        }
+        return true;
+    }
+}

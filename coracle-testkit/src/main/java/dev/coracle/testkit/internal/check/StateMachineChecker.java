@@ -1,0 +1,385 @@
+package dev.coracle.testkit.internal.check;
+
+import dev.coracle.Codec;
+import dev.coracle.CommandRefusedException;
+import dev.coracle.EntryInfo;
+import dev.coracle.StateMachine;
+import dev.coracle.testkit.Invariant;
+import dev.coracle.testkit.Violation;
+import dev.coracle.testkit.internal.base.Numbered;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * State machine safety (§5.4.3), as an application sees it: whichever member applies the n-th command, it is the same
+ * command with the same result, and whichever writes a snapshot after it writes the same bytes.
+ *
+ * @param <C> the commands
+ * @param <R> the results
+ */
+public final class StateMachineChecker<C, R extends @Nullable Object> {
+    private static final int MAX_TEXT_CHARS = 300;
+    private static final String NOT_DETERMINISTIC = "the state machine does not depend on its commands alone";
+    private static final String SNAPSHOT_ADVICE =
+            "writeTo must write the whole state and flush its own buffers, and restore must read all of it";
+
+    /**
+     * Where a state comes from.
+     *
+     * @param restoredAfter the number of commands in the snapshot that the member restored last; -1 if there was none
+     */
+    private record Source(String member, long restoredAfter) {}
+
+    /** The n-th command and its result, as {@link #fingerprint}s and a shortened text, since a run may be long. */
+    private record Applied(long command, long result, String resultText, Source by) {}
+
+    private record SnapshotRecord(long state, Source by) {}
+
+    private final Codec<C> commands;
+    private final Codec<R> results;
+
+    /** Null for a command that is forgotten. */
+    private final List<@Nullable Applied> applied = new ArrayList<>();
+
+    private final Map<Long, SnapshotRecord> snapshots = new HashMap<>();
+    private @Nullable Violation violation;
+    private long restored;
+    private boolean diagnosing;
+    private String incompleteStateAdvice = SNAPSHOT_ADVICE;
+    private BiConsumer<C, StateMachine<C, R>> afterApply = (command, machine) -> {};
+
+    public StateMachineChecker(Codec<C> commands, Codec<R> results) {
+        this.commands = commands;
+        this.results = results;
+    }
+
+    /** A state machine under watch, for one run of the member of that name. It gets its commands by way of {@code machine}. */
+    public CheckedMachine watch(String member, StateMachine<C, R> own, StateMachine<C, R> machine) {
+        return new CheckedMachine(member, own, machine);
+    }
+
+    /** Gives advice for machines on disk from now on. */
+    public void explainCheckpoints() {
+        incompleteStateAdvice = "checkpoint must save all that was applied, also what is still in memory,"
+                + " and open must load or reset all that the machine keeps on the heap";
+    }
+
+    /** Sets who looks at the state machine of the member that is the first to apply a command. */
+    public void setAfterApply(BiConsumer<C, StateMachine<C, R>> observer) {
+        afterApply = observer;
+    }
+
+    /** Forgets what was applied, since the cluster goes on from an older state. No member may run. */
+    public void forget() {
+        Collections.fill(applied, null);
+        snapshots.clear();
+    }
+
+    /**
+     * Writes each snapshot also when it is pinned, and makes an exception from {@code restore} a violation. Not for a
+     * user's own scenario, which may count these calls or make them fail.
+     */
+    public void diagnoseSnapshots() {
+        diagnosing = true;
+    }
+
+    /** What two members differ in; null if they have agreed so far. */
+    @Nullable
+    public Violation violation() {
+        return violation;
+    }
+
+    /** How many commands were applied. */
+    public long applied() {
+        return applied.size();
+    }
+
+    /** How many snapshots were restored. */
+    public long restored() {
+        return restored;
+    }
+
+    /** Two checksums in one number. */
+    private static long fingerprint(byte[] bytes) {
+        CRC32C checksum = new CRC32C();
+        checksum.update(bytes);
+        return checksum.getValue() << 32 | (Arrays.hashCode(bytes) & 0xffff_ffffL);
+    }
+
+    /** Prints a command or a result as the application knows it. */
+    private static String text(@Nullable Object value) {
+        if (value instanceof Numbered<?> numbered) {
+            return text(numbered.value());
+        }
+        String text = value instanceof byte[] bytes
+                ? HexFormat.of().formatHex(bytes, 0, Math.min(bytes.length, MAX_TEXT_CHARS))
+                : String.valueOf(value);
+        return text.length() <= MAX_TEXT_CHARS ? text : text.substring(0, MAX_TEXT_CHARS) + "...";
+    }
+
+    private void onApplied(long count, C command, Applied now) {
+        String member = now.by.member;
+        if (count > applied.size() + 1) {
+            fail(
+                    Invariant.STATE_MACHINE_SAFETY,
+                    member + " applied command " + count + ", and nobody applied command " + (applied.size() + 1));
+        } else if (count == applied.size() + 1) {
+            applied.add(now);
+        } else {
+            Applied first = applied.get((int) count - 1);
+            if (first == null) {
+                applied.set((int) count - 1, now);
+            } else if (first.command != now.command) {
+                fail(
+                        Invariant.STATE_MACHINE_SAFETY,
+                        "command " + count + " is another one on " + member + " than on " + first.by.member + ": "
+                                + text(command));
+            } else if (first.result != now.result) {
+                fail(
+                        Invariant.STATE_MACHINE_SAFETY,
+                        "command " + count + " has another result on " + member + " than on " + first.by.member
+                                + ": " + blame(first.by, now.by)
+                                + "\n  command: " + text(command)
+                                + "\n  " + first.by.member + ": " + first.resultText
+                                + "\n  " + member + ": " + now.resultText);
+            }
+        }
+    }
+
+    private void onSnapshot(long count, long state, Source by) {
+        SnapshotRecord first = snapshots.putIfAbsent(count, new SnapshotRecord(state, by));
+        if (first != null && first.state != state) {
+            fail(
+                    Invariant.SNAPSHOTS_ALIKE,
+                    "after command " + count + " the state is written otherwise on " + by.member + " than on "
+                            + first.by.member + ": " + blame(first.by, by) + ", or writes equal states differently");
+        }
+    }
+
+    /** Explains why two states differ. Those with the same starting point can differ only by {@code apply}. */
+    private String blame(Source one, Source other) {
+        if (one.restoredAfter == other.restoredAfter) {
+            return NOT_DETERMINISTIC;
+        }
+        Source later = one.restoredAfter > other.restoredAfter ? one : other;
+        return later.member + " restored the snapshot after command " + later.restoredAfter
+                + ", which is probably incomplete: " + incompleteStateAdvice + ". Otherwise " + NOT_DETERMINISTIC;
+    }
+
+    private void fail(Invariant invariant, String text) {
+        fail(invariant, text, null);
+    }
+
+    private void fail(Invariant invariant, String text, @Nullable Throwable cause) {
+        if (violation == null) {
+            violation = new Violation(invariant, text, cause);
+        }
+    }
+
+    /** A member's state machine, with the number of commands before its state in each snapshot. */
+    public final class CheckedMachine implements StateMachine<C, R> {
+        private final StateMachine<C, R> own;
+        private final StateMachine<C, R> machine;
+        private Source source;
+        private long count;
+        private @Nullable Pin openPin;
+
+        private Runnable beforePin = () -> {};
+
+        private CheckedMachine(String member, StateMachine<C, R> own, StateMachine<C, R> machine) {
+            this.own = own;
+            this.source = new Source(member, -1);
+            this.machine = machine;
+        }
+
+        /** Sets code that runs, and may throw or hang, when the member pins a state. */
+        public void setBeforePin(Runnable code) {
+            beforePin = code;
+        }
+
+        /** The application's own. */
+        public StateMachine<C, R> machine() {
+            return own;
+        }
+
+        /** How many commands its state consists of. */
+        long count() {
+            return count;
+        }
+
+        @Override
+        public R apply(C command) {
+            return note(command, () -> machine.apply(command));
+        }
+
+        @Override
+        public R apply(C command, EntryInfo entry) {
+            return note(command, () -> machine.apply(command, entry));
+        }
+
+        private R note(C command, Supplier<R> application) {
+            long before = fingerprint(commands.encode(command));
+            try {
+                R result = application.get();
+                // Members accept a null result even if the codec does not.
+                noteResult(command, before, result == null ? -1 : fingerprint(results.encode(result)), result);
+                return result;
+            } catch (CommandRefusedException e) {
+                String refusal = "refused: " + e.getMessage();
+                noteResult(command, before, fingerprint(refusal.getBytes(StandardCharsets.UTF_8)), refusal);
+                throw e;
+            }
+        }
+
+        private void noteResult(C command, long commandPrint, long resultPrint, @Nullable Object result) {
+            boolean first = count >= applied.size() || applied.get((int) count) == null;
+            count++;
+            onApplied(count, command, new Applied(commandPrint, resultPrint, text(result), source));
+            if (first) {
+                afterApply.accept(command, own);
+            }
+        }
+
+        @Override
+        public PinnedState snapshot() {
+            beforePin.run();
+            if (openPin != null) {
+                fail(Invariant.SNAPSHOTS_ALIKE, source.member + " pinned a state before it closed the previous one");
+            }
+            Pin pin = new Pin();
+            openPin = pin;
+            return pin;
+        }
+
+        @Override
+        public void restore(InputStream in) throws IOException {
+            boolean hadState = count > 0;
+            count = new DataInputStream(in).readLong();
+            source = new Source(source.member, count);
+            restored++;
+            restoreMachine(in.readAllBytes());
+            long state = currentState();
+            SnapshotRecord written = snapshots.putIfAbsent(count, new SnapshotRecord(state, source));
+            if (written != null && written.state != state) {
+                fail(
+                        Invariant.SNAPSHOTS_ALIKE,
+                        source.member + " restored the snapshot after command " + count
+                                + ", and then wrote a different one: "
+                                + (hadState ? "restore must discard the older state that the member had; " : "")
+                                + incompleteStateAdvice + "; equal states must be written alike");
+            }
+        }
+
+        /** Takes bytes, so that a fault of the disk is not blamed on the machine. */
+        private void restoreMachine(byte[] state) throws IOException {
+            try {
+                machine.restore(new ByteArrayInputStream(state));
+            } catch (IOException | RuntimeException e) {
+                if (diagnosing) {
+                    fail(
+                            Invariant.SNAPSHOTS_ALIKE,
+                            source.member + " cannot restore the snapshot after command " + count + " (" + e + "): "
+                                    + incompleteStateAdvice,
+                            e);
+                }
+                throw e;
+            }
+        }
+
+        /** Writes the state as it is now, and compares it with what others wrote after as many commands. */
+        public void compareState() {
+            onSnapshot(count, currentState(), source);
+        }
+
+        /** The same; returns what {@link #restore} reads. */
+        public byte[] save() {
+            byte[] state = currentBytes();
+            onSnapshot(count, fingerprint(state), source);
+            return ByteBuffer.allocate(Long.BYTES + state.length)
+                    .putLong(count)
+                    .put(state)
+                    .array();
+        }
+
+        private long currentState() {
+            return fingerprint(currentBytes());
+        }
+
+        private byte[] currentBytes() {
+            try {
+                if (diagnosing && openPin != null) {
+                    // A machine need not support several pins at once.
+                    openPin.writeEarly();
+                }
+                try (PinnedState pinned = machine.snapshot()) {
+                    return bytes(pinned);
+                }
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+
+        private static byte[] bytes(StateMachine.PinnedState pinned) throws IOException {
+            ByteArrayOutputStream state = new ByteArrayOutputStream();
+            pinned.writeTo(state);
+            return state.toByteArray();
+        }
+
+        private final class Pin implements PinnedState {
+            private final long pinnedCount = count;
+            private final Source pinnedSource = source;
+            private final long pinnedState = diagnosing ? currentState() : 0;
+            private PinnedState pinned = machine.snapshot();
+
+            /** Replaces the machine's pin by its bytes. */
+            void writeEarly() throws IOException {
+                byte[] state = bytes(pinned);
+                close();
+                pinned = out -> out.write(state);
+            }
+
+            @Override
+            public void writeTo(OutputStream out) throws IOException {
+                byte[] state = bytes(pinned);
+                long written = fingerprint(state);
+                if (diagnosing && written != pinnedState && count != pinnedCount) {
+                    fail(
+                            Invariant.SNAPSHOTS_ALIKE,
+                            "the snapshot after command " + pinnedCount + " on " + source.member
+                                    + " is not pinned: it had changed when it was written after command " + count
+                                    + ". snapshot() must copy whatever later commands modify");
+                }
+                onSnapshot(pinnedCount, written, pinnedSource);
+                new DataOutputStream(out).writeLong(pinnedCount);
+                out.write(state);
+            }
+
+            @Override
+            public void close() {
+                if (equals(openPin)) {
+                    openPin = null;
+                }
+                pinned.close();
+            }
+        }
+    }
+}

@@ -1,0 +1,154 @@
+package dev.coracle.testkit.internal.cluster;
+
+import dev.coracle.ClientSession;
+import dev.coracle.Consistency;
+import dev.coracle.Proposer;
+import dev.coracle.QueryableStateMachine;
+import dev.coracle.Raft;
+import dev.coracle.RaftClient;
+import dev.coracle.SessionId;
+import dev.coracle.StateMachine;
+import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.check.CallTracker;
+import dev.coracle.testkit.internal.world.SimProcess;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** A client's way into the cluster for one request: a member in its process, or a {@link RaftClient}. Picks among equivalent calls. */
+public abstract class Gateway<C, R> {
+    final CallTracker calls;
+    final SimProcess process;
+    final Duration timeout;
+    final SplittableRandom random;
+
+    private Gateway(CallTracker calls, SimProcess process, Duration timeout, SplittableRandom random) {
+        this.calls = calls;
+        this.process = process;
+        this.timeout = timeout;
+        this.random = random;
+    }
+
+    /** The member or client; sessions belong to the one that opened them. */
+    public abstract Proposer<C, R> proposer();
+
+    public abstract CompletableFuture<R> query(C query, Consistency consistency);
+
+    public abstract CompletableFuture<ClientSession<C, R>> openSession();
+
+    public abstract ClientSession<C, R> session(SessionId id, long nextSequence);
+
+    public CompletableFuture<R> propose(C command) {
+        return propose(proposer().getClass(), this::proposer, command);
+    }
+
+    /** Proposes by what {@code proposer} gives at the moment when the process runs. */
+    public CompletableFuture<R> propose(Class<?> type, Supplier<Proposer<C, R>> proposer, C command) {
+        return usesDefaultTimeout()
+                ? make(
+                        type.getSimpleName() + ".propose/1",
+                        timeout,
+                        () -> proposer.get().propose(command))
+                : make(
+                        type.getSimpleName() + ".propose/2",
+                        timeout,
+                        () -> proposer.get().propose(command, timeout));
+    }
+
+    public void closeSession(SessionId id) {
+        var unused = make(
+                "ClientSession.close/0",
+                Timing.REQUEST_TIMEOUT,
+                () -> session(id, 1).close());
+    }
+
+    boolean usesDefaultTimeout() {
+        return timeout.equals(Timing.REQUEST_TIMEOUT) && random.nextBoolean();
+    }
+
+    <T extends @Nullable Object> CompletableFuture<T> make(
+            String name, Duration limit, Supplier<CompletableFuture<T>> call) {
+        return calls.make(process, name, limit, call);
+    }
+
+    /** A member whose state machine answers queries. */
+    public static final class Embedded<C, R> extends Gateway<C, R> {
+        private final Raft<C, R, StateMachine<C, R>> raft;
+
+        public Embedded(Cluster<C, R> cluster, int host, Duration timeout, SplittableRandom random) {
+            super(cluster.calls(), cluster.processes().process(host), timeout, random);
+            this.raft = Objects.requireNonNull(cluster.member(host));
+        }
+
+        @Override
+        public Proposer<C, R> proposer() {
+            return raft;
+        }
+
+        @Override
+        public CompletableFuture<R> query(C query, Consistency consistency) {
+            Function<StateMachine<C, R>, R> read = machine -> ((QueryableStateMachine<C, R>) machine).query(query);
+            if (!usesDefaultTimeout()) {
+                return make("Raft.read/3", timeout, () -> raft.read(consistency, read, timeout));
+            }
+            return consistency == Consistency.LINEARIZABLE
+                    ? make("Raft.read/1", timeout, () -> raft.read(read))
+                    : make("Raft.read/2", timeout, () -> raft.read(consistency, read));
+        }
+
+        @Override
+        public CompletableFuture<ClientSession<C, R>> openSession() {
+            return make("Raft.openSession/0", Timing.REQUEST_TIMEOUT, raft::openSession);
+        }
+
+        @Override
+        public ClientSession<C, R> session(SessionId id, long nextSequence) {
+            return raft.session(id, nextSequence);
+        }
+    }
+
+    /** A client in another process, whose queries are all linearizable. */
+    public static final class Remote<C, R> extends Gateway<C, R> {
+        private final RemoteClient<RaftClient<C, R>> remote;
+        private final RaftClient<C, R> client;
+
+        public Remote(
+                CallTracker calls, RemoteClient<RaftClient<C, R>> remote, Duration timeout, SplittableRandom random) {
+            super(calls, remote.process(), timeout, random);
+            this.remote = remote;
+            this.client = remote.get();
+        }
+
+        @Override
+        public Proposer<C, R> proposer() {
+            return client;
+        }
+
+        @Override
+        public CompletableFuture<R> query(C query, Consistency consistency) {
+            return usesDefaultTimeout()
+                    ? make("RaftClient.query/1", timeout, () -> client.query(query))
+                    : make("RaftClient.query/2", timeout, () -> client.query(query, timeout));
+        }
+
+        @Override
+        public CompletableFuture<ClientSession<C, R>> openSession() {
+            return make("RaftClient.openSession/0", Timing.REQUEST_TIMEOUT, client::openSession);
+        }
+
+        @Override
+        public ClientSession<C, R> session(SessionId id, long nextSequence) {
+            return client.session(id, nextSequence);
+        }
+
+        @Override
+        public <T extends @Nullable Object> CompletableFuture<T> make(
+                String name, Duration limit, Supplier<CompletableFuture<T>> call) {
+            return remote.track(super.make(name, limit, call));
+        }
+    }
+}

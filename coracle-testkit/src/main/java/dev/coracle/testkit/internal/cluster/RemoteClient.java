@@ -1,0 +1,90 @@
+package dev.coracle.testkit.internal.cluster;
+
+import dev.coracle.ClusterClient;
+import dev.coracle.Member;
+import dev.coracle.MemberReport;
+import dev.coracle.RaftClient;
+import dev.coracle.Verification;
+import dev.coracle.World;
+import dev.coracle.testkit.internal.world.SimProcess;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A {@link RaftClient} or {@link ClusterClient} in a process of its own. After several failures in a row it is closed and
+ * opened with the hosts' current addresses, since all members that it knew may have moved.
+ */
+public final class RemoteClient<T> {
+    private static final int MAX_FAILURES = 4;
+
+    private final SimProcess process;
+    private final Function<World, T> open;
+    private final BiConsumer<SimProcess, T> close;
+    private @Nullable T client;
+    private boolean answered;
+    private int failures;
+
+    public RemoteClient(SimProcess process, Function<World, T> open, BiConsumer<SimProcess, T> close) {
+        this.process = process;
+        this.open = open;
+        this.close = close;
+    }
+
+    public SimProcess process() {
+        return process;
+    }
+
+    public T get() {
+        if (client == null) {
+            client = open.apply(process.world());
+        }
+        return client;
+    }
+
+    /** Notes how a call of the current client ends, and returns the call. */
+    public <V extends @Nullable Object> CompletableFuture<V> track(CompletableFuture<V> call) {
+        T asked = get();
+        var unused = call.whenComplete((result, failure) -> {
+            if (!asked.equals(client)) {
+                return;
+            }
+            answered |= failure == null && !(asked instanceof ClusterClient && mayBeWithoutLeader(result));
+            failures = failure == null ? 0 : failures + 1;
+            if (failures == MAX_FAILURES) {
+                discard();
+            }
+        });
+        return call;
+    }
+
+    /** An operator can look at a cluster without a leader, which does not bind the client. */
+    private static boolean mayBeWithoutLeader(@Nullable Object result) {
+        if (result instanceof List<?> list) {
+            return list.stream()
+                    .map(each -> each instanceof MemberReport report ? report.member() : each)
+                    .noneMatch(each -> each instanceof Member member && member.role() == Member.Role.LEADER);
+        }
+        return result instanceof Long
+                || (result instanceof Verification verification
+                        && verification.digests().isEmpty());
+    }
+
+    /** An address passes to another cluster of the same name. A client without a first answer could not tell the two apart. */
+    public void discardIfUnanswered() {
+        if (!answered) {
+            discard();
+        }
+    }
+
+    private void discard() {
+        if (client != null) {
+            close.accept(process, client);
+        }
+        client = null;
+        answered = false;
+        failures = 0;
+    }
+}

@@ -1,0 +1,91 @@
+package dev.coracle.testkit.internal.cluster;
+
+import dev.coracle.Raft;
+import dev.coracle.RaftBuilder;
+import dev.coracle.StateMachine;
+import dev.coracle.World;
+import dev.coracle.store.Store;
+import dev.coracle.store.internal.facade.DefaultStore;
+import dev.coracle.store.internal.member.StoreMachine;
+import dev.coracle.store.internal.member.StoreMember;
+import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.wire.Wire;
+import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.world.Processes;
+import dev.coracle.testkit.internal.world.SimProcess;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.BiConsumer;
+import java.util.function.UnaryOperator;
+
+/** A {@link Cluster} whose members run a {@link Store}. */
+public final class StoreCluster {
+    private final Cluster<Request, Reply> cluster;
+    private final Processes processes;
+    private final Store.Builder stores;
+    private final Duration leaseTtl;
+
+    /** The store of the last member that has started on each host. */
+    private final Map<Integer, Store> members = new HashMap<>();
+
+    private BiConsumer<SimProcess, Store> afterStart = (process, store) -> {};
+
+    /** A world without hosts. */
+    public StoreCluster(
+            Processes processes,
+            Duration leaseTtl,
+            UnaryOperator<RaftBuilder<Request, Reply, ? extends StateMachine<Request, Reply>>> settings) {
+        this.processes = processes;
+        this.leaseTtl = leaseTtl;
+        stores = Store.builder().leaseTtl(leaseTtl).requestTimeout(Timing.REQUEST_TIMEOUT);
+        cluster =
+                new Cluster<>(processes, Wire.REQUESTS, Wire.REPLIES, host -> new StoreMachine(host.clock()), settings);
+        cluster.setBuilders((host, machine) -> {
+            var builder = Raft.builder(machine, Wire.REQUESTS, Wire.REPLIES);
+            ((StoreMachine) machine).configure(builder);
+            return builder;
+        });
+        cluster.setAfterStart(this::open);
+    }
+
+    private void open(int host) {
+        SimProcess process = processes.process(host);
+        World world = process.world();
+        StoreMachine machine =
+                (StoreMachine) Objects.requireNonNull(cluster.machine(host)).machine();
+        StoreMember member = new StoreMember(Objects.requireNonNull(cluster.member(host)), machine, world);
+        Store store = new DefaultStore(member, world, leaseTtl, Timing.REQUEST_TIMEOUT);
+        members.put(host, store);
+        afterStart.accept(process, store);
+    }
+
+    /** Sets who hears of the store of each member that starts. */
+    void setAfterStart(BiConsumer<SimProcess, Store> listener) {
+        afterStart = listener;
+    }
+
+    /** The members' hosts, for faults, restarts and the passing of time. */
+    public Cluster<?, ?> cluster() {
+        return cluster;
+    }
+
+    /**
+     * The store of the member on a host. Time passes while that member is starting.
+     *
+     * @throws IllegalStateException if no member runs there
+     */
+    public Store member(int host) {
+        processes.runUntil(() -> !cluster.isStarting(host), Timing.RECOVERY_LIMIT);
+        if (cluster.member(host) == null) {
+            throw new IllegalStateException("host: no member runs on " + host + cluster);
+        }
+        return Objects.requireNonNull(members.get(host));
+    }
+
+    public Store connect(SimProcess process) {
+        return stores.world(process.world()).connect(client -> client.addresses(processes.addresses()));
+    }
+}

@@ -1,0 +1,61 @@
+package dev.coracle.testkit.internal.fault;
+
+import dev.coracle.sim.SimDisk;
+import dev.coracle.testkit.Fault;
+import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.world.Host;
+import dev.coracle.testkit.internal.world.Processes;
+import java.io.IOException;
+import java.util.SplittableRandom;
+
+/** Makes a host's disk slow, hanging, full or failing. None of these faults loses data that was synced. */
+public final class DiskFaults {
+    private final Processes processes;
+    private final FaultTimer timer;
+
+    public DiskFaults(Processes processes, FaultTimer timer) {
+        this.processes = processes;
+        this.timer = timer;
+    }
+
+    /** Injects a fault at a host, and returns whether it took place. */
+    public boolean inject(Fault fault, int host, SplittableRandom random) {
+        Host machine = processes.host(host);
+        return switch (fault) {
+            case SLOW_DISK -> {
+                machine.setSlowDisk(random.nextLong(Timing.ELECTION_NANOS));
+                timer.repairLater(random, () -> machine.setSlowDisk(0));
+                yield true;
+            }
+            case HANGING_DISK -> {
+                machine.hangDisk(FaultTimer.UNTIL_REPAIRED.toNanos());
+                timer.repairLater(random, () -> machine.hangDisk(0));
+                yield true;
+            }
+            case FULL_DISK -> {
+                SimDisk disk = machine.disk();
+                disk.setCapacity(disk.usedBytes() + random.nextLong(100_000));
+                timer.repairLater(random, () -> disk.setCapacity(Long.MAX_VALUE));
+                yield true;
+            }
+            case SYNC_ERROR ->
+                processes.ifUp(
+                        host,
+                        () -> machine.disk().setFault(SimDisk.failing(SimDisk.Operation.SYNC, 1 + random.nextInt(10))));
+            case WRITE_ERROR -> processes.ifUp(host, () -> failWrite(host, random));
+            default -> throw new IllegalArgumentException(fault + " is no fault of a disk");
+        };
+    }
+
+    /** Lets one of the next writes fail, perhaps after some of its bytes. */
+    private void failWrite(int host, SplittableRandom random) {
+        int[] left = {random.nextInt(10)};
+        boolean partly = random.nextBoolean();
+        int bytes = random.nextInt(600);
+        processes.host(host).disk().setFault((operation, path) -> {
+            if (operation == SimDisk.Operation.WRITE && left[0]-- == 0) {
+                throw partly ? new SimDisk.ShortWriteException(bytes) : new IOException("Input/output error");
+            }
+        });
+    }
+}

@@ -1,0 +1,70 @@
+package dev.coracle.testkit.internal.fault;
+
+import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.world.Processes;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+
+/** Schedules faults and their repairs. While it is held, nothing breaks and nothing heals. */
+public final class FaultTimer {
+    /** The length of a fault that lasts until its repair is run. */
+    public static final Duration UNTIL_REPAIRED = Duration.ofDays(1);
+
+    private final Processes processes;
+    private final List<Runnable> postponed = new ArrayList<>();
+    private boolean held;
+    private boolean ended;
+
+    public FaultTimer(Processes processes) {
+        this.processes = processes;
+    }
+
+    public void after(Duration delay, Runnable action) {
+        processes.after(delay, () -> {
+            if (held) {
+                postponed.add(action);
+            } else {
+                action.run();
+            }
+        });
+    }
+
+    /** Schedules a step of a fault. The step is dropped if the faults have ended by then. */
+    public void unlessEnded(Duration delay, Runnable step) {
+        after(delay, () -> {
+            if (!ended) {
+                step.run();
+            }
+        });
+    }
+
+    /** Schedules the repair of a fault for a random time within six election timeouts. */
+    public void repairLater(SplittableRandom random, Runnable repair) {
+        after(Duration.ofNanos(random.nextLong(6 * Timing.ELECTION_NANOS)), repair);
+    }
+
+    /** Notes that the run's faults are over, so that nothing may break from now on. */
+    public void end() {
+        ended = true;
+    }
+
+    public boolean hasEnded() {
+        return ended;
+    }
+
+    public boolean isHeld() {
+        return held;
+    }
+
+    public void hold() {
+        held = true;
+    }
+
+    public void release() {
+        held = false;
+        postponed.forEach(action -> after(Duration.ZERO, action));
+        postponed.clear();
+    }
+}

@@ -1,0 +1,183 @@
+package dev.coracle.testkit.internal.fault;
+
+import dev.coracle.testkit.Fault;
+import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.nemesis.Nemesis;
+import dev.coracle.testkit.internal.world.Processes;
+import dev.coracle.testkit.internal.world.SimulatedNetwork;
+import java.time.Duration;
+import java.util.SplittableRandom;
+
+/** What a {@link Nemesis} does to the network of a cluster. */
+public final class NetworkFaults {
+    private final Processes processes;
+    private final SimulatedNetwork network;
+    private final FaultTimer timer;
+
+    public NetworkFaults(Processes processes, FaultTimer timer) {
+        this.processes = processes;
+        this.network = processes.network();
+        this.timer = timer;
+    }
+
+    /** Injects a fault at a host, and returns whether it took place. */
+    public boolean inject(Fault fault, int host, SplittableRandom random) {
+        return switch (fault) {
+            case BRIDGE -> {
+                bridge(host, random);
+                timer.repairLater(random, processes::mend);
+                yield true;
+            }
+            case ONE_WAY -> {
+                int other = random.nextInt(processes.hosts());
+                processes.cut(host, other);
+                timer.repairLater(random, () -> mend(host, other));
+                yield host != other;
+            }
+            case FLAP -> {
+                flap(host, random.nextInt(processes.hosts()), 1 + random.nextInt(8), random);
+                yield true;
+            }
+            case RESET -> {
+                int other = random.nextInt(processes.hosts());
+                reset(host, other);
+                yield host != other;
+            }
+            case RESETS -> {
+                resets(host, 5 + random.nextInt(20), random);
+                yield true;
+            }
+            case SLOW_LINK -> {
+                int other = random.nextInt(processes.hosts());
+                slowDown(host, other, random.nextLong(2 * Timing.ELECTION_NANOS));
+                timer.repairLater(random, () -> slowDown(host, other, 0));
+                yield host != other;
+            }
+            case SLOW_NETWORK -> {
+                slowDownAll(random);
+                timer.repairLater(random, network::recover);
+                yield true;
+            }
+            case BAD_NETWORK -> {
+                worsen(random);
+                timer.repairLater(random, network::recover);
+                yield true;
+            }
+            case REPLAY -> {
+                network.replay(processes.address(host), Timing.ELECTION_NANOS);
+                yield true;
+            }
+            default -> throw new IllegalArgumentException(fault + " is no fault of the network");
+        };
+    }
+
+    /** Cuts the hosts into two parts. */
+    public void partition(SplittableRandom random) {
+        boolean[] left = new boolean[processes.hosts()];
+        for (int i = 0; i < left.length; i++) {
+            left[i] = random.nextBoolean();
+        }
+        for (int from = 0; from < left.length; from++) {
+            for (int to = 0; to < left.length; to++) {
+                if (left[from] != left[to]) {
+                    processes.cut(from, to);
+                }
+            }
+        }
+    }
+
+    /** Cuts the hosts into two parts, but for one that reaches everybody. */
+    private void bridge(int middle, SplittableRandom random) {
+        for (int from = 0; from < processes.hosts(); from++) {
+            boolean left = random.nextBoolean();
+            for (int to = 0; to < from; to++) {
+                if (from != middle && to != middle && left) {
+                    cutBoth(from, to);
+                }
+            }
+        }
+    }
+
+    /** Lets a host hear nothing of the others; they hear it. */
+    public void deafen(int host) {
+        for (int other = 0; other < processes.hosts(); other++) {
+            if (other != host) {
+                processes.cut(other, host);
+            }
+        }
+    }
+
+    /** Refuses the connections of most hosts to one host, and mostly its connections to them too. */
+    public void refuseConnections(int host, SplittableRandom random) {
+        for (int other = 0; other < processes.hosts(); other++) {
+            if (other != host && random.nextInt(8) > 0) {
+                network.refuse(processes.address(other), processes.address(host));
+                if (random.nextInt(4) > 0) {
+                    network.refuse(processes.address(host), processes.address(other));
+                }
+            }
+        }
+    }
+
+    /** Lets a link break and mend so many times. */
+    private void flap(int from, int to, int times, SplittableRandom random) {
+        if (timer.hasEnded() || times == 0) {
+            return;
+        }
+        cutBoth(from, to);
+        timer.after(Duration.ofNanos(random.nextLong(Timing.ELECTION_NANOS)), () -> {
+            mend(from, to);
+            mend(to, from);
+            timer.after(
+                    Duration.ofNanos(random.nextLong(Timing.ELECTION_NANOS)), () -> flap(from, to, times - 1, random));
+        });
+    }
+
+    private void cutBoth(int from, int to) {
+        processes.cut(from, to);
+        processes.cut(to, from);
+    }
+
+    /** Mends one direction between two hosts. */
+    private void mend(int from, int to) {
+        network.mend(processes.address(from), processes.address(to));
+    }
+
+    /** Resets all connections between two hosts. */
+    private void reset(int host, int other) {
+        network.reset(processes.address(host), processes.address(other));
+    }
+
+    /** Lets one direction be slower by up to so long; 0 ends it. */
+    private void slowDown(int from, int to, long nanos) {
+        network.slowDown(processes.address(from), processes.address(to), nanos);
+    }
+
+    /** Lets frames be late and out of order. */
+    private void slowDownAll(SplittableRandom random) {
+        SimulatedNetwork.Conditions conditions = network.conditions();
+        conditions.maxDelayNanos = 500_000 + random.nextLong(Timing.ELECTION_NANOS / 2);
+        conditions.slow = random.nextInt(100);
+    }
+
+    /** Lets frames be lost, doubled, repeated from earlier, or damaged. */
+    private void worsen(SplittableRandom random) {
+        SimulatedNetwork.Conditions conditions = network.conditions();
+        conditions.lost = random.nextInt(200);
+        conditions.doubled = random.nextInt(100);
+        conditions.replayed = random.nextInt(100);
+        conditions.damaged = random.nextInt(50);
+    }
+
+    /** Resets a host's connections so many times, a few milliseconds apart. */
+    private void resets(int host, int times, SplittableRandom random) {
+        if (timer.hasEnded() || times == 0) {
+            return;
+        }
+        for (int other = 0; other < processes.hosts(); other++) {
+            reset(host, other);
+        }
+        timer.after(
+                Duration.ofNanos(random.nextLong(Timing.ELECTION_NANOS / 10)), () -> resets(host, times - 1, random));
+    }
+}

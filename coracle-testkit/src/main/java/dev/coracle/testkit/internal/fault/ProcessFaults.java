@@ -1,0 +1,71 @@
+package dev.coracle.testkit.internal.fault;
+
+import dev.coracle.testkit.Fault;
+import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.world.Host;
+import dev.coracle.testkit.internal.world.Processes;
+import java.time.Duration;
+import java.util.SplittableRandom;
+
+/** Ends processes, disturbs their clocks, and makes their application code slow, hanging or throwing. */
+public final class ProcessFaults {
+    private final Processes processes;
+    private final FaultTimer timer;
+
+    /** Whether clocks may also jump, which breaks the assumption of leases. */
+    private final boolean clocksJump;
+
+    public ProcessFaults(Processes processes, FaultTimer timer, boolean clocksJump) {
+        this.processes = processes;
+        this.timer = timer;
+        this.clocksJump = clocksJump;
+    }
+
+    /** Injects a fault at a host, and returns whether it took place. */
+    public boolean inject(Fault fault, int host, SplittableRandom random) {
+        Host machine = processes.host(host);
+        return switch (fault) {
+            case POWER -> processes.ifUp(host, () -> processes.crash(host));
+            case POWER_IN_WRITE -> processes.ifUp(host, () -> machine.losePowerAt(random.nextInt(30)));
+            case POWER_OF_ALL -> {
+                for (int i = 0; i < processes.hosts(); i++) {
+                    int each = i;
+                    processes.ifUp(each, () -> processes.crash(each));
+                }
+                yield true;
+            }
+            case KILL -> processes.ifUp(host, () -> processes.kill(host));
+            case CLOCK -> {
+                if (clocksJump && random.nextBoolean()) {
+                    machine.jumpClock(random.nextLong(3 * Timing.ELECTION_NANOS));
+                } else {
+                    machine.setDrift(random.nextInt(-100_000, 100_000));
+                }
+                yield true;
+            }
+            case SLOW_MACHINE -> {
+                machine.setSlowMachine(random.nextLong(3 * Timing.ELECTION_NANOS));
+                timer.repairLater(random, () -> machine.setSlowMachine(0));
+                yield true;
+            }
+            case SLOW_SNAPSHOTS -> {
+                machine.setSlowSnapshots(random.nextLong(10 * Timing.ELECTION_NANOS));
+                timer.repairLater(random, () -> machine.setSlowSnapshots(0));
+                yield true;
+            }
+            case APPLICATION_THROWS -> {
+                machine.setApplicationThrows(true);
+                timer.after(
+                        Duration.ofNanos(random.nextLong(20 * Timing.ELECTION_NANOS)),
+                        () -> machine.setApplicationThrows(false));
+                yield true;
+            }
+            case HANGING_MACHINE -> {
+                machine.hangMachine(FaultTimer.UNTIL_REPAIRED.toNanos());
+                timer.repairLater(random, () -> machine.hangMachine(0));
+                yield true;
+            }
+            default -> throw new IllegalArgumentException(fault + " is no fault of a process");
+        };
+    }
+}

@@ -1,0 +1,189 @@
+package dev.coracle.testkit.internal.nemesis;
+
+import dev.coracle.node.NodeView;
+import dev.coracle.node.RaftNode;
+import dev.coracle.raft.ConfState;
+import dev.coracle.testkit.Invariant;
+import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.cluster.Cluster;
+import dev.coracle.testkit.internal.cluster.Operator;
+import dev.coracle.testkit.internal.fault.FaultTimer;
+import dev.coracle.testkit.internal.world.Processes;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.LongConsumer;
+
+/**
+ * Checks {@link Invariant#MAJORITY_SERVES} in the middle of the faults. A trial heals a bare majority of the voters and the
+ * links between them, keeps every other host as broken as it is, and writes until a write succeeds.
+ */
+public final class AvailabilityCheck {
+    /** How many election timeouts a healthy majority may take. */
+    public static final int ELECTION_TIMEOUTS = 20;
+
+    /** A trial ends without a verdict after so many election timeouts, if members of its majority keep leaving or stopping. */
+    private static final int LONGEST = 3 * ELECTION_TIMEOUTS;
+
+    private static final Duration ELECTION_TIMEOUT = Duration.ofNanos(Timing.ELECTION_NANOS);
+
+    /** Writes by way of a host; {@code done} gets the entry's index if that succeeds. */
+    public interface Writer {
+        void write(int host, LongConsumer done);
+    }
+
+    private final Cluster<?, ?> cluster;
+    private final Processes processes;
+    private final Operator operator;
+    private final FaultTimer timer;
+    private final Writer writer;
+
+    AvailabilityCheck(Cluster<?, ?> cluster, Operator operator, FaultTimer timer, Writer writer) {
+        this.cluster = cluster;
+        this.processes = cluster.processes();
+        this.operator = operator;
+        this.timer = timer;
+        this.writer = writer;
+    }
+
+    /** Runs a trial, with a majority that does without the host {@code victim} if it can. */
+    void check(int victim, SplittableRandom random) {
+        new Trial(List.of(victim), random, index -> timer.release()).step();
+    }
+
+    /** Runs a trial, asks for a change of members, and checks {@link Invariant#NEW_VOTERS_STORE} before anything heals. */
+    void checkChange(List<Integer> victims, SplittableRandom random, Runnable change) {
+        // The wait lets changes take effect whose voters were checked before the trial.
+        LongConsumer settle = index -> processes.after(ELECTION_TIMEOUT.multipliedBy(3), () -> judge(change, index));
+        new Trial(victims, random, settle).step();
+    }
+
+    private void judge(Runnable change, long committed) {
+        List<Long> before = leadersVoters();
+        change.run();
+        processes.after(ELECTION_TIMEOUT.multipliedBy(2), () -> {
+            List<Long> after = leadersVoters();
+            List<Long> lacking = after.stream()
+                    .filter(id -> !cluster.raftChecker().hasStored(id, committed))
+                    .toList();
+            boolean changed = !before.isEmpty() && !after.isEmpty() && !before.equals(after);
+            if (changed && (!before.containsAll(lacking) || 2 * lacking.size() >= after.size())) {
+                processes.violated(
+                        Invariant.NEW_VOTERS_STORE,
+                        "the voters " + before + " became " + after + ", of which " + lacking
+                                + " have not stored index " + committed);
+            }
+            timer.release();
+        });
+    }
+
+    private List<Long> leadersVoters() {
+        NodeView leader = operator.leader();
+        return leader == null ? List.of() : leader.configuration().voters();
+    }
+
+    private final class Trial {
+        /** The hosts in the order in which they are healed. */
+        private final List<Integer> candidates = new ArrayList<>();
+
+        private final List<Integer> healthy = new ArrayList<>();
+        private final LongConsumer served;
+        private int steps;
+
+        /** The election timeouts since the last host was healed or started. */
+        private int waited;
+
+        private boolean over;
+
+        Trial(List<Integer> victims, SplittableRandom random, LongConsumer served) {
+            this.served = served;
+            for (int host = 0; host < processes.hosts(); host++) {
+                if (!victims.contains(host)) {
+                    candidates.add(random.nextInt(candidates.size() + 1), host);
+                }
+            }
+            candidates.addAll(victims);
+            timer.hold();
+            processes.network().resetConditions();
+        }
+
+        private void step() {
+            if (over) {
+                return;
+            }
+            if (++steps > LONGEST || !healMajority()) {
+                over = true;
+                timer.release();
+                return;
+            }
+            if (waited++ == ELECTION_TIMEOUTS) {
+                processes.violated(
+                        Invariant.MAJORITY_SERVES,
+                        "the hosts " + healthy + " are healthy and connected, and no write has succeeded for "
+                                + ELECTION_TIMEOUTS + " election timeouts: " + cluster);
+            }
+            healthy.forEach(host -> writer.write(host, this::onWritten));
+            processes.after(ELECTION_TIMEOUT, this::step);
+        }
+
+        private void onWritten(long index) {
+            if (!over) {
+                over = true;
+                processes.note("the healthy hosts " + healthy + " serve within " + waited + " election timeouts");
+                processes.after(Duration.ZERO, () -> served.accept(index));
+            }
+        }
+
+        /**
+         * During a change, members count votes by the configuration that each has applied, so a majority of each of these is
+         * healed as far as its members still exist. False if too many disks of the newest configuration are lost.
+         */
+        private boolean healMajority() {
+            boolean possible = healMajority(cluster.raftChecker().committedBy());
+            for (int i = 0; i < healthy.size(); i++) {
+                int host = healthy.get(i);
+                RaftNode node = cluster.node(host);
+                if (node != null && !node.hasStopped()) {
+                    healMajority(node.view().configuration());
+                    continue;
+                }
+                waited = 0;
+                if (!processes.isUp(host)) {
+                    operator.start(host);
+                }
+            }
+            return possible;
+        }
+
+        private boolean healMajority(ConfState configuration) {
+            return healMajority(configuration.voters())
+                    && (!configuration.isJoint() || healMajority(configuration.votersOutgoing()));
+        }
+
+        private boolean healMajority(List<Long> voters) {
+            long count = healthy.stream()
+                    .filter(host -> voters.contains(cluster.id(host)))
+                    .count();
+            for (int host : candidates) {
+                if (count <= voters.size() / 2
+                        && voters.contains(cluster.id(host))
+                        && !healthy.contains(host)
+                        && operator.hasIntactDisk(host)) {
+                    heal(host);
+                    count++;
+                }
+            }
+            return count > voters.size() / 2;
+        }
+
+        private void heal(int host) {
+            processes.note("host " + host + " is healed");
+            processes.pause(host, Duration.ZERO);
+            processes.host(host).recover();
+            healthy.forEach(other -> processes.network().heal(processes.address(host), processes.address(other)));
+            healthy.add(host);
+            waited = 0;
+        }
+    }
+}

@@ -1,0 +1,211 @@
+package dev.coracle.testkit.internal.nemesis;
+
+import dev.coracle.Raft;
+import dev.coracle.sim.SimDisk;
+import dev.coracle.testkit.Fault;
+import dev.coracle.testkit.Invariant;
+import dev.coracle.testkit.internal.application.DiskMachines;
+import dev.coracle.testkit.internal.base.MemberFiles;
+import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.cluster.Cluster;
+import dev.coracle.testkit.internal.cluster.Operator;
+import dev.coracle.testkit.internal.fault.FaultTimer;
+import dev.coracle.testkit.internal.world.Host;
+import dev.coracle.testkit.internal.world.Processes;
+import dev.coracle.testkit.internal.world.SnapshotReception;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.Set;
+import java.util.SplittableRandom;
+
+/** What a {@link Nemesis} does to {@link DiskMachines} alone. Each fault comes with a checkpoint or a transfer that meets it. */
+public final class CheckpointFaults {
+    public static final Set<Fault> ALL = EnumSet.range(Fault.FAILED_CHECKPOINT, Fault.NEW_LEADER_IN_TRANSFER);
+
+    /** About as many operations on its disk as a member needs to take or to receive a checkpoint. */
+    private static final int OPERATIONS = 50;
+
+    private final Cluster<?, ?> cluster;
+    private final Processes processes;
+    private final DiskMachines machines;
+    private final Operator operator;
+    private final DataLossFaults dataLoss;
+    private final ExtraClients extraClients;
+    private final FaultTimer timer;
+
+    CheckpointFaults(
+            Cluster<?, ?> cluster,
+            DiskMachines machines,
+            Operator operator,
+            ExtraClients extraClients,
+            FaultTimer timer) {
+        this.cluster = cluster;
+        this.processes = cluster.processes();
+        this.machines = machines;
+        this.operator = operator;
+        this.dataLoss = new DataLossFaults(cluster, operator);
+        this.extraClients = extraClients;
+        this.timer = timer;
+    }
+
+    /** Plans the rolling upgrade of a cluster that begins on the heap. */
+    void begin(SplittableRandom random) {
+        within(8, random, () -> {
+            machines.setStartsOnHeap(false);
+            for (int host = 0; host < processes.hosts(); host++) {
+                upgradeSoon(host, random);
+            }
+        });
+    }
+
+    boolean inject(Fault fault, int host, SplittableRandom random) {
+        if (!processes.isUp(host)) {
+            return false;
+        }
+        Host machine = processes.host(host);
+        SimDisk disk = machine.disk();
+        int operation = random.nextInt(OPERATIONS);
+        switch (fault) {
+            case FAILED_CHECKPOINT -> {
+                machine.failCheckpoints(1 + random.nextInt(3));
+                snapshot(host);
+            }
+            case POWER_IN_CHECKPOINT ->
+                amidCheckpoint(host, random, () -> atOperation(disk, operation, () -> machine.losePowerAt(0)));
+            case POWER_AFTER_CHECKPOINT ->
+                amidCheckpoint(host, random, () -> within(1, random, () -> processes.crash(host)));
+            case FULL_IN_CHECKPOINT ->
+                amidCheckpoint(host, random, () -> {
+                    atOperation(disk, operation / 3, () -> disk.setCapacity(disk.usedBytes()));
+                    within(4, random, () -> {
+                        disk.clearFault();
+                        disk.setCapacity(Long.MAX_VALUE);
+                    });
+                });
+            case ROTTEN_CHECKPOINT, LOST_CHECKPOINT_FILE -> {
+                if (!dataLoss.reserveForDamage(host)) {
+                    return false;
+                }
+                Runnable damage = () -> dataLoss.damageCheckpoint(host, fault == Fault.LOST_CHECKPOINT_FILE, random);
+                if (host == cluster.leader()) {
+                    leaveBehind((host + 1) % processes.hosts(), random, damage);
+                } else {
+                    damage.run();
+                    within(3, random, () -> processes.kill(host));
+                }
+            }
+            case UNREADABLE_CHECKPOINT -> {
+                int leader = cluster.leader();
+                leaveBehind((leader + 1) % processes.hosts(), random, () -> {
+                    dataLoss.failCheckpointReads(leader, random);
+                    within(15, random, processes.host(leader).disk()::clearFault);
+                });
+            }
+            case NO_HARD_LINKS -> {
+                processes.kill(host);
+                disk.setHardLinks(false);
+                operator.start(host);
+                within(10, random, () -> disk.setHardLinks(true));
+            }
+            case BACK_TO_HEAP -> {
+                if (!machines.comesFromHeap() || machines.runsOnHeap(host)) {
+                    return false;
+                }
+                processes.kill(host);
+                machines.setStartsOnHeap(true);
+                operator.start(host);
+                machines.setStartsOnHeap(false);
+                upgradeSoon(host, random);
+            }
+            case NEW_LEADER_IN_TRANSFER -> {
+                int receiver = host == cluster.leader() ? (host + 1) % processes.hosts() : host;
+                SnapshotReception reception = processes.host(receiver).reception();
+                reception.limitRoom(
+                        text -> processes.violated(Invariant.ROOM_SUFFICES, "host " + receiver + ": " + text));
+                leaveBehind(receiver, random, () -> {
+                    reception.setDelays(random.split());
+                    reception.atNextBegin(() -> timer.unlessEnded(Duration.ZERO, () -> changeLeader(receiver, random)));
+                    within(10, random, reception::recover);
+                });
+            }
+            default -> throw new IllegalArgumentException(fault + " is no fault of checkpoints");
+        }
+        return true;
+    }
+
+    /** Hands leadership to a third host, or ends the leader's process. The receiver's may end once it has stored a snapshot. */
+    private void changeLeader(int receiver, SplittableRandom random) {
+        int leader = cluster.leader();
+        int third = random.nextInt(processes.hosts());
+        while (processes.hosts() > 2 && (third == leader || third == receiver)) {
+            third = (third + 1) % processes.hosts();
+        }
+        if (leader < 0) {
+            return;
+        }
+        long successor = cluster.id(third);
+        if (successor == 0 || random.nextInt(4) == 0) {
+            processes.kill(leader);
+        } else {
+            cluster.onMember(leader, "Raft.transferLeadership/1", raft -> raft.transferLeadership(successor));
+        }
+        if (random.nextBoolean()) {
+            processes.host(receiver).reception().killAtNextStored(() -> processes.kill(receiver));
+        }
+    }
+
+    private void upgradeSoon(int host, SplittableRandom random) {
+        within(3, random, () -> {
+            if (machines.runsOnHeap(host)) {
+                processes.note("host " + host + ": moves to the disk");
+                processes.kill(host);
+                operator.start(host);
+            }
+        });
+    }
+
+    /** Prepares a fault just before a host takes a checkpoint, or is sent one. */
+    private void amidCheckpoint(int host, SplittableRandom random, Runnable prepare) {
+        if (host == cluster.leader() || random.nextInt(3) == 0) {
+            prepare.run();
+            snapshot(host);
+        } else {
+            leaveBehind(host, random, prepare);
+        }
+    }
+
+    /** Cuts a host off while the leader goes on and takes a snapshot. */
+    private void leaveBehind(int host, SplittableRandom random, Runnable atReturn) {
+        int leader = cluster.leader();
+        if (leader < 0 || leader == host) {
+            return;
+        }
+        processes.isolate(host);
+        extraClients.ask(leader, 30, random);
+        Duration half = Duration.ofNanos(Timing.ELECTION_NANOS / 2);
+        timer.unlessEnded(half, () -> snapshot(leader));
+        timer.unlessEnded(half.multipliedBy(3), () -> {
+            atReturn.run();
+            processes.mend();
+        });
+    }
+
+    /** Acts so many operations after the next one on a checkpoint. */
+    private static void atOperation(SimDisk disk, int operation, Runnable action) {
+        int[] count = {0};
+        disk.setFault((SimDisk.Operation kind, Path path) -> {
+            if ((count[0] > 0 || path.startsWith(MemberFiles.CHECKPOINTS)) && count[0]++ == operation) {
+                action.run();
+            }
+        });
+    }
+
+    private void snapshot(int host) {
+        cluster.onMember(host, "Raft.snapshot/0", Raft::snapshot);
+    }
+
+    private void within(int electionTimeouts, SplittableRandom random, Runnable action) {
+        timer.unlessEnded(Duration.ofNanos(random.nextLong(electionTimeouts * Timing.ELECTION_NANOS)), action);
+    }
+}

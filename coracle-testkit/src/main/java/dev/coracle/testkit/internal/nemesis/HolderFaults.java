@@ -1,0 +1,147 @@
+package dev.coracle.testkit.internal.nemesis;
+
+import dev.coracle.testkit.Fault;
+import dev.coracle.testkit.internal.cluster.Cluster;
+import dev.coracle.testkit.internal.cluster.StoreProcess;
+import dev.coracle.testkit.internal.cluster.StoreProcesses;
+import dev.coracle.testkit.internal.world.Host;
+import dev.coracle.testkit.internal.world.Processes;
+import dev.coracle.testkit.internal.world.SimulatedNetwork;
+import java.time.Duration;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.stream.Stream;
+
+/** The faults that put leases to the test, and so last about a TTL. Most inject the processes that connect to a store. */
+public final class HolderFaults {
+    /** A member's clock may be fast by a tenth, so the rates then differ by just under the third that leases allow. */
+    private static final int SLOWEST_PARTS_PER_MILLION = -170_000;
+
+    private final Cluster<?, ?> cluster;
+    private final Processes processes;
+    private final StoreProcesses storeProcesses;
+    private final List<Fault> faults;
+    private final long ttlNanos;
+    private final boolean clocksJump;
+    private final Map<Fault, Integer> done = new EnumMap<>(Fault.class);
+
+    public HolderFaults(
+            Cluster<?, ?> cluster,
+            StoreProcesses storeProcesses,
+            Set<Fault> allowed,
+            Duration ttl,
+            boolean clocksJump) {
+        this.cluster = cluster;
+        this.processes = cluster.processes();
+        this.storeProcesses = storeProcesses;
+        this.clocksJump = clocksJump;
+        ttlNanos = ttl.toNanos();
+        faults = Stream.of(
+                        Fault.KILL,
+                        Fault.CLOSE,
+                        Fault.PAUSE,
+                        Fault.PAUSE,
+                        Fault.ISOLATE,
+                        Fault.DEAF,
+                        Fault.SLOW_LINK,
+                        Fault.RESET,
+                        Fault.CLOCK,
+                        Fault.HANGING_MACHINE)
+                .filter(allowed::contains)
+                .toList();
+    }
+
+    /** What was done, and how often. */
+    public Map<Fault, Integer> done() {
+        return done;
+    }
+
+    /** Does something to one process. */
+    public void inject(SplittableRandom random) {
+        if (faults.isEmpty()) {
+            return;
+        }
+        Fault fault = faults.get(random.nextInt(faults.size()));
+        if (fault == Fault.HANGING_MACHINE) {
+            hangLeadersMachine(random);
+            return;
+        }
+        // The members suffer all other faults from the nemesis.
+        List<StoreProcess> victims = fault == Fault.CLOSE ? storeProcesses.running() : storeProcesses.connected();
+        if (victims.isEmpty()) {
+            return;
+        }
+        StoreProcess victim = victims.get(random.nextInt(victims.size()));
+        processes.note("the holder " + victim + ": " + fault);
+        done.merge(fault, 1, Integer::sum);
+        inject(fault, victim, random);
+    }
+
+    /** Keeps the leader from applying the renewals that it commits, until it takes their leases for expired. */
+    private void hangLeadersMachine(SplittableRandom random) {
+        int leader = cluster.leader();
+        if (leader >= 0) {
+            processes.note("host " + leader + ": applies nothing for longer than a TTL");
+            done.merge(Fault.HANGING_MACHINE, 1, Integer::sum);
+            processes.host(leader).hangMachine(random.nextLong(ttlNanos, ttlNanos * 3 / 2));
+        }
+    }
+
+    private void inject(Fault fault, StoreProcess victim, SplittableRandom random) {
+        Host host = victim.process().host();
+        SimulatedNetwork network = processes.network();
+        switch (fault) {
+            case KILL -> host.kill();
+            case CLOSE -> storeProcesses.close(victim);
+            case PAUSE -> {
+                if (random.nextInt(3) == 0) {
+                    victim.process().pause(random.nextLong(2 * ttlNanos));
+                } else {
+                    // The worst case for a lease: it wakes up with an old answer and a slow clock, and gets no newer
+                    // one.
+                    victim.process().pause(random.nextLong(ttlNanos / 5, ttlNanos / 2));
+                    host.setDrift(SLOWEST_PARTS_PER_MILLION);
+                    inject(Fault.ISOLATE, victim, random);
+                }
+            }
+            case ISOLATE, DEAF -> {
+                for (String member : processes.addresses()) {
+                    network.cut(member, host.address());
+                    if (fault == Fault.ISOLATE) {
+                        network.cut(host.address(), member);
+                    }
+                }
+                healLater(host, random);
+            }
+            case SLOW_LINK -> {
+                processes
+                        .addresses()
+                        .forEach(member -> network.slowDown(host.address(), member, random.nextLong(2 * ttlNanos)));
+                healLater(host, random);
+            }
+            case RESET -> processes.addresses().forEach(member -> network.reset(host.address(), member));
+            case CLOCK -> {
+                if (clocksJump && random.nextBoolean()) {
+                    host.jumpClock(random.nextLong(2 * ttlNanos));
+                } else {
+                    host.setDrift(
+                            random.nextBoolean()
+                                    ? SLOWEST_PARTS_PER_MILLION
+                                    : random.nextInt(SLOWEST_PARTS_PER_MILLION, 200_000));
+                }
+            }
+            default -> throw new IllegalArgumentException("fault: " + fault + " is none of a holder");
+        }
+    }
+
+    private void healLater(Host host, SplittableRandom random) {
+        processes.after(
+                Duration.ofNanos(random.nextLong(3 * ttlNanos)),
+                () -> processes
+                        .addresses()
+                        .forEach(member -> processes.network().heal(host.address(), member)));
+    }
+}

@@ -1,0 +1,173 @@
+package dev.coracle.testkit.internal.nemesis;
+
+import dev.coracle.Raft;
+import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.cluster.Cluster;
+import dev.coracle.testkit.internal.cluster.Operator;
+import dev.coracle.testkit.internal.fault.FaultTimer;
+import dev.coracle.testkit.internal.fault.NetworkFaults;
+import dev.coracle.testkit.internal.world.Processes;
+import java.time.Duration;
+import java.util.SplittableRandom;
+
+/**
+ * Injects the faults after which a member may wrongly believe that it still leads or is up to date. Extra clients write at
+ * the real leader and read at that member, so that a stale answer shows in the history.
+ */
+final class LeaderFaults {
+    /** How often one run may probe an old leader for each kind of fault. */
+    static final int MAX_PROBES = 12;
+
+    private final Cluster<?, ?> cluster;
+    private final Processes processes;
+    private final Operator operator;
+    private final MemberFaults members;
+    private final NetworkFaults network;
+    private final ExtraClients extraClients;
+    private final FaultTimer timer;
+    private int probes;
+
+    LeaderFaults(
+            Cluster<?, ?> cluster,
+            Operator operator,
+            MemberFaults members,
+            NetworkFaults network,
+            ExtraClients extraClients,
+            FaultTimer timer) {
+        this.cluster = cluster;
+        this.processes = cluster.processes();
+        this.operator = operator;
+        this.members = members;
+        this.network = network;
+        this.extraClients = extraClients;
+        this.timer = timer;
+    }
+
+    /** Pauses a process. A leader may hold a lease then, and has reads waiting when it wakes after the others have written. */
+    void freeze(int host, SplittableRandom random) {
+        boolean leads = host == cluster.leader();
+        if (leads) {
+            extraClients.readAll(host);
+        }
+        timer.after(Timing.TICK, () -> {
+            if (timer.hasEnded()) {
+                return;
+            }
+            processes.pause(host, FaultTimer.UNTIL_REPAIRED);
+            timer.after(Duration.ofNanos(random.nextLong(5 * Timing.ELECTION_NANOS)), () -> {
+                if (leads) {
+                    probeOldLeader(host, 1, random);
+                }
+                processes.pause(host, Duration.ofNanos(Timing.ELECTION_NANOS / 4));
+            });
+        });
+    }
+
+    /** Some time within so long something is asked of the leader, and soon after of one that may not lead any more. */
+    private void probeOldLeader(int old, long nanos, SplittableRandom random) {
+        SplittableRandom mine = random.split();
+        timer.after(Duration.ofNanos(mine.nextLong(nanos)), () -> {
+            askLeader(1 + mine.nextInt(3), mine);
+            timer.after(Duration.ofNanos(mine.nextLong(Timing.ELECTION_NANOS / 5)), () -> {
+                if (!timer.hasEnded()) {
+                    extraClients.ask(old, 1, mine);
+                    extraClients.readAll(old);
+                }
+            });
+        });
+    }
+
+    /** The same, now and then, so that clients have time for other things. */
+    void maybeProbe(int old, SplittableRandom random) {
+        if (probes < MAX_PROBES && random.nextInt(3) > 0) {
+            probes++;
+            probeOldLeader(old, 4 * Timing.ELECTION_NANOS, random);
+        }
+    }
+
+    void askLeader(int times, SplittableRandom random) {
+        int leader = cluster.leader();
+        if (!timer.hasEnded() && leader >= 0) {
+            extraClients.ask(leader, times, random);
+        }
+    }
+
+    /**
+     * Ends a process soon after it serves, so many times. After the last time it is cut off, and hears nothing but what it
+     * was sent before, while the others go on and it is asked.
+     */
+    void crashLoop(int host, int times, SplittableRandom random) {
+        processes.kill(host);
+        operator.start(host);
+        timer.after(Duration.ofNanos(random.nextLong(Timing.ELECTION_NANOS)), () -> {
+            if (timer.hasEnded() || cluster.member(host) == null) {
+                return;
+            }
+            if (times > 1) {
+                extraClients.readAll(host);
+                timer.after(
+                        Duration.ofNanos(random.nextLong(Timing.ELECTION_NANOS / 5)),
+                        () -> processes.ifUp(host, () -> crashLoop(host, times - 1, random)));
+                return;
+            }
+            processes.isolate(host);
+            timer.after(Duration.ofNanos(random.nextLong(2 * Timing.ELECTION_NANOS)), processes::mend);
+            askLeader(3, random);
+            timer.after(Duration.ofNanos(Timing.ELECTION_NANOS / 20), () -> {
+                if (!timer.hasEnded()) {
+                    processes.network().replay(processes.address(host), Timing.ELECTION_NANOS / 4);
+                    extraClients.readAll(host);
+                }
+            });
+        });
+    }
+
+    /**
+     * Lets a leader hear nothing while it is asked for something, which the others may commit, until these have gone on so
+     * far that it needs a snapshot.
+     */
+    void leaveBehind(int leader, SplittableRandom random) {
+        network.deafen(leader);
+        extraClients.ask(leader, 5, random);
+        Duration third = Duration.ofNanos(Timing.ELECTION_NANOS + random.nextLong(Timing.ELECTION_NANOS));
+        timer.after(third.multipliedBy(2), () -> askLeader(30, random));
+        timer.after(third.multipliedBy(3), () -> {
+            int other = cluster.leader();
+            if (!timer.hasEnded() && other >= 0) {
+                cluster.onMember(other, "Raft.snapshot/0", Raft::snapshot);
+            }
+            timer.after(third.dividedBy(10), processes::mend);
+        });
+    }
+
+    /** Lets a leader that has just been read from, and may have a lease, hand leadership over and hear nothing of it. */
+    void transferAndDeafen(int leader, SplittableRandom random) {
+        extraClients.readAll(leader);
+        timer.after(Duration.ofNanos(random.nextLong(Timing.ELECTION_NANOS / 10)), () -> {
+            if (!timer.hasEnded() && members.transfer(leader, random)) {
+                cluster.setAtHandover(() -> {
+                    if (timer.hasEnded() || timer.isHeld()) {
+                        return;
+                    }
+                    network.deafen(leader);
+                    timer.after(Duration.ofNanos(random.nextLong(2 * Timing.ELECTION_NANOS)), processes::mend);
+                    probeOldLeader(leader, Timing.ELECTION_NANOS / 5, random);
+                });
+            }
+        });
+    }
+
+    /** Makes a leader that has just been read from, and may have a lease, look dead. It is read from again soon. */
+    void refuseConnections(int leader, SplittableRandom random) {
+        extraClients.readAll(leader);
+        timer.after(Duration.ofNanos(random.nextLong(Timing.ELECTION_NANOS / 10)), () -> {
+            if (!timer.hasEnded() && !timer.isHeld()) {
+                network.refuseConnections(leader, random);
+                timer.after(Duration.ofNanos(random.nextLong(2 * Timing.ELECTION_NANOS)), processes::mend);
+                timer.after(
+                        Duration.ofNanos(Timing.ELECTION_NANOS / 10),
+                        () -> probeOldLeader(leader, Timing.ELECTION_NANOS / 5, random));
+            }
+        });
+    }
+}

@@ -1,0 +1,250 @@
+package dev.coracle.testkit.internal.nemesis;
+
+import dev.coracle.ClusterClient;
+import dev.coracle.Member;
+import dev.coracle.MemberChanges;
+import dev.coracle.Raft;
+import dev.coracle.codec.raftify.ChangeConfigArgs;
+import dev.coracle.codec.raftify.ChangeConfigResponse;
+import dev.coracle.node.Failure;
+import dev.coracle.node.RaftNode;
+import dev.coracle.node.Reply;
+import dev.coracle.raft.ConfChangeSingle;
+import dev.coracle.raft.ConfChangeType;
+import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.cluster.Cluster;
+import dev.coracle.testkit.internal.cluster.Operator;
+import dev.coracle.testkit.internal.cluster.RemoteClient;
+import dev.coracle.testkit.internal.world.Processes;
+import dev.coracle.transport.grpc.RaftServiceHandler;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/** What a {@link Nemesis} does to the members of a cluster and their leader, as far as its {@link Operator} can spare them. */
+public final class MemberFaults {
+    private static final int MAX_HOSTS = 9;
+    private static final int MAX_MEMBERS = 7;
+
+    private final Cluster<?, ?> cluster;
+    private final Processes processes;
+    private final Operator operator;
+    private final RemoteClient<ClusterClient> console;
+
+    public MemberFaults(Cluster<?, ?> cluster, Operator operator, RemoteClient<ClusterClient> console) {
+        this.console = console;
+        this.cluster = cluster;
+        this.processes = cluster.processes();
+        this.operator = operator;
+    }
+
+    /** Hands leadership to somebody. */
+    boolean transfer(int host, SplittableRandom random) {
+        Raft<?, ?, ?> asked = cluster.member(host);
+        List<Member> members = asked == null ? List.of() : asked.members();
+        if (members.isEmpty()) {
+            return false;
+        }
+        long id = members.get(random.nextInt(members.size())).id();
+        var unused = ask(
+                host,
+                random,
+                "transferLeadership/1",
+                raft -> raft.transferLeadership(id),
+                client -> client.transferLeadership(id));
+        return true;
+    }
+
+    /** Makes a call at the member on a host, or the same call by a {@link ClusterClient}. */
+    private CompletableFuture<?> ask(
+            int host,
+            SplittableRandom random,
+            String call,
+            Function<Raft<?, ?, ?>, CompletableFuture<?>> byMember,
+            Function<ClusterClient, CompletableFuture<?>> byClient) {
+        Raft<?, ?, ?> raft = cluster.member(host);
+        Duration timeout = Timing.REQUEST_TIMEOUT;
+        if (raft != null && random.nextInt(3) > 0) {
+            return cluster.calls().make(processes.process(host), "Raft." + call, timeout, () -> byMember.apply(raft));
+        }
+        ClusterClient client = console.get();
+        return console.track(cluster.calls()
+                .make(console.process(), "ClusterClient." + call, timeout, () -> byClient.apply(client)));
+    }
+
+    /** Tells a member to campaign. */
+    boolean campaign(int host) {
+        Raft<?, ?, ?> raft = cluster.member(host);
+        if (raft != null) {
+            cluster.calls().run(processes.process(host), "Raft.campaign/0", raft::campaign);
+        }
+        return raft != null;
+    }
+
+    /** Tells a member to forget its leader. */
+    boolean forgetLeader(int host) {
+        RaftNode node = cluster.node(host);
+        if (node == null) {
+            return false;
+        }
+        long deadlineNanos = processes.host(host).clock().nanoTime() + Timing.ELECTION_NANOS;
+        processes.within(host, () -> node.forgetLeader(deadlineNanos, new IgnoredReply<>()));
+        return true;
+    }
+
+    /** Lets a member leave. */
+    boolean leave(int host) {
+        Raft<?, ?, ?> raft = cluster.member(host);
+        if (raft == null || !operator.mayAskForFewerVoters()) {
+            return false;
+        }
+        operator.onVoterReduction(
+                cluster.calls().make(processes.process(host), "Raft.leave/0", Timing.REQUEST_TIMEOUT, raft::leave));
+        return true;
+    }
+
+    /** Lets somebody ask for the removal of the member on a host. */
+    boolean remove(int host, SplittableRandom random) {
+        Raft<?, ?, ?> target = cluster.member(host);
+        if (target == null || !operator.mayAskForFewerVoters()) {
+            return false;
+        }
+        long id = target.id();
+        operator.onVoterReduction(
+                random.nextInt(3) == 0
+                        ? change(MemberChanges.none().remove(id), random)
+                        : ask(
+                                random.nextInt(processes.hosts()),
+                                random,
+                                "remove/1",
+                                raft -> raft.remove(id),
+                                client -> client.remove(id)));
+        return true;
+    }
+
+    /** Asks for the demotion of the member on a host, whatever state the others are in. */
+    boolean demote(int host, SplittableRandom random) {
+        boolean asks = cluster.id(host) != 0 && operator.mayAskForFewerVoters();
+        if (asks) {
+            operator.onVoterReduction(change(MemberChanges.none().demote(cluster.id(host)), random));
+        }
+        return asks;
+    }
+
+    /** Asks for the promotion of the member on a host, whatever state it is in. */
+    void promote(int host, SplittableRandom random) {
+        var unused = change(MemberChanges.none().promote(cluster.id(host)), random);
+    }
+
+    private CompletableFuture<?> change(MemberChanges changes, SplittableRandom random) {
+        return ask(
+                random.nextInt(processes.hosts()),
+                random,
+                "change/1",
+                raft -> raft.change(changes),
+                client -> client.change(changes));
+    }
+
+    /** Asks for voters to become learners: at once, so that two make the configuration joint. */
+    boolean demote(List<Integer> hosts) {
+        CompletableFuture<Boolean> done = new CompletableFuture<>();
+        if (!operator.canLoseVoters(hosts.size()) || !change(hosts, ConfChangeType.ADD_LEARNER_NODE, done)) {
+            return false;
+        }
+        operator.onVoterReduction(done);
+        return true;
+    }
+
+    /** Makes a learner a voter. */
+    boolean promote() {
+        int host = learner();
+        return host >= 0 && change(List.of(host), ConfChangeType.ADD_NODE, new CompletableFuture<>());
+    }
+
+    /** Adds the leader as a voter again: a change in the log that every cluster can afford. */
+    void addLeaderAgain() {
+        int leader = cluster.leader();
+        if (leader >= 0) {
+            change(List.of(leader), ConfChangeType.ADD_NODE, new CompletableFuture<>());
+        }
+    }
+
+    /** The hosts of the voters, in random order. */
+    List<Integer> voters(SplittableRandom random) {
+        List<Integer> hosts = new ArrayList<>();
+        for (Member member : operator.members()) {
+            int host = cluster.hostOf(member.id());
+            if (member.role() != Member.Role.LEARNER && host >= 0) {
+                hosts.add(random.nextInt(hosts.size() + 1), host);
+            }
+        }
+        return hosts;
+    }
+
+    /** The host of a learner; -1 if there is none. */
+    int learner() {
+        return operator.members().stream()
+                .filter(member -> member.role() == Member.Role.LEARNER)
+                .mapToInt(member -> cluster.hostOf(member.id()))
+                .max()
+                .orElse(-1);
+    }
+
+    /** Asks the leader for the same change of members on some hosts. */
+    private boolean change(List<Integer> hosts, ConfChangeType type, CompletableFuture<Boolean> done) {
+        List<String> addresses = new ArrayList<>();
+        List<ConfChangeSingle> changes = new ArrayList<>();
+        for (int host : hosts) {
+            Raft<?, ?, ?> member = cluster.member(host);
+            if (member == null) {
+                return false;
+            }
+            addresses.add(processes.address(host));
+            changes.add(new ConfChangeSingle(type, member.id()));
+        }
+        int asked = cluster.leader();
+        if (asked < 0) {
+            return false;
+        }
+        processes.within(asked, () -> {
+            RaftServiceHandler service = processes.network().service(processes.address(asked));
+            if (service != null) {
+                service.changeConfig(new ChangeConfigArgs(addresses, changes), new RaftServiceHandler.Reply<>() {
+                    @Override
+                    public void done(ChangeConfigResponse response) {
+                        done.complete(true);
+                    }
+
+                    @Override
+                    public void failed(String text) {}
+                });
+            }
+        });
+        return true;
+    }
+
+    /** Lets so many new members join, as far as there is room; several ask for their ids at once. */
+    boolean join(int most) {
+        int joined = 0;
+        int members = operator.members().size();
+        while (joined < most && members > 0 && members + joined < MAX_MEMBERS && processes.hosts() < MAX_HOSTS) {
+            int host = processes.addHost();
+            operator.onHostAdded();
+            operator.start(host);
+            joined++;
+        }
+        return joined > 0;
+    }
+
+    /** Who asks and does not wait for the answer. */
+    private static final class IgnoredReply<T> implements Reply<T> {
+        @Override
+        public void done(T result) {}
+
+        @Override
+        public void failed(Failure failure) {}
+    }
+}

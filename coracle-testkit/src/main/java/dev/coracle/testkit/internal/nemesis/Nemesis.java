@@ -1,0 +1,444 @@
+package dev.coracle.testkit.internal.nemesis;
+
+import dev.coracle.Raft;
+import dev.coracle.node.RaftNode;
+import dev.coracle.testkit.Fault;
+import dev.coracle.testkit.internal.application.Releases;
+import dev.coracle.testkit.internal.base.Plan;
+import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.cluster.Cluster;
+import dev.coracle.testkit.internal.cluster.Operator;
+import dev.coracle.testkit.internal.fault.DiskFaults;
+import dev.coracle.testkit.internal.fault.FaultTimer;
+import dev.coracle.testkit.internal.fault.NetworkFaults;
+import dev.coracle.testkit.internal.fault.ProcessFaults;
+import dev.coracle.testkit.internal.world.Host;
+import dev.coracle.testkit.internal.world.Processes;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.EnumMap;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Does to a cluster what a seed decides, and mends it again. It stops short of what no cluster survives, as its {@link
+ * Operator} knows: of those that vote, only one at a time may lose what it has stored.
+ */
+public final class Nemesis {
+    private static final int MAX_OVERLOADS = 3;
+    private static final int MAX_MOVES = 2;
+    private static final int MAX_THROWING_COMMANDS = 2;
+    private static final Set<Fault> LOSE_A_DISK = EnumSet.of(
+            Fault.EMPTY_DISK,
+            Fault.EMPTY_CONTAINER,
+            Fault.EMPTY_FOUNDER,
+            Fault.ROTTEN_LOG,
+            Fault.ROTTEN_CHECKPOINT,
+            Fault.LOST_CHECKPOINT_FILE);
+
+    /** One of so many faults is followed by a trial of the {@link AvailabilityCheck}; more if the broken member still answers. */
+    private static final int FAULTS_PER_TRIAL = 10;
+
+    private final Cluster<?, ?> cluster;
+    private final Processes processes;
+    private final SplittableRandom random;
+    private final SplittableRandom healing;
+    private final Plan plan;
+    private final ExtraClients extraClients;
+    private final Operator operator;
+    private final NetworkFaults network;
+    private final ProcessFaults processFaults;
+    private final DiskFaults diskFaults;
+    private final DataLossFaults dataLoss;
+    private final LeaderFaults leaders;
+    private final MemberFaults members;
+    private final VersionFaults versions;
+    private final @Nullable CheckpointFaults checkpoints;
+    private final OtherClusters otherClusters;
+    private final FaultTimer timer;
+    private final AvailabilityCheck availability;
+
+    private final List<Fault> faults;
+    private final long meanPauseNanos;
+    private final Map<Fault, Integer> done = new EnumMap<>(Fault.class);
+
+    /** The numbers of those that were done. */
+    private final BitSet injectedNumbers = new BitSet();
+
+    private int faultsDrawn;
+
+    /** Chance of the fault at hand, so that no other one depends on it. */
+    private SplittableRandom faultRandom = new SplittableRandom(0);
+
+    public Nemesis(
+            Cluster<?, ?> cluster,
+            SplittableRandom random,
+            Operator operator,
+            Set<Fault> allowed,
+            Plan plan,
+            ExtraClients extraClients,
+            AvailabilityCheck.Writer writer,
+            MemberFaults members,
+            OtherClusters otherClusters,
+            Releases releases,
+            boolean clocksJump) {
+        this.cluster = cluster;
+        this.processes = cluster.processes();
+        this.random = random;
+        this.healing = random.split();
+        this.plan = plan;
+        this.extraClients = extraClients;
+        this.operator = operator;
+        this.otherClusters = otherClusters;
+        this.timer = new FaultTimer(processes);
+        this.availability = new AvailabilityCheck(cluster, operator, timer, writer);
+        this.network = new NetworkFaults(processes, timer);
+        this.processFaults = new ProcessFaults(processes, timer, clocksJump);
+        this.diskFaults = new DiskFaults(processes, timer);
+        this.dataLoss = new DataLossFaults(cluster, operator);
+        this.leaders = new LeaderFaults(cluster, operator, members, network, extraClients, timer);
+        this.members = members;
+        this.versions = new VersionFaults(processes, releases, operator, members, writer, timer);
+        this.checkpoints = cluster.diskMachines()
+                .map(machines -> new CheckpointFaults(cluster, machines, operator, extraClients, timer))
+                .orElse(null);
+        List<Fault> chosen = new ArrayList<>();
+        for (Fault fault : allowed) {
+            // Each seed has its own mixture, so that also few faults meet each other often.
+            if ((checkpoints != null || !CheckpointFaults.ALL.contains(fault)) && random.nextInt(3) > 0) {
+                chosen.add(fault);
+            }
+        }
+        faults = chosen;
+        meanPauseNanos = Timing.ELECTION_NANOS / 2 + random.nextLong(3 * Timing.ELECTION_NANOS);
+    }
+
+    /** What was done, and how often. */
+    public Map<Fault, Integer> done() {
+        return done;
+    }
+
+    /** Which of the faults that were due were done, by their numbers. */
+    public BitSet injectedNumbers() {
+        return injectedNumbers;
+    }
+
+    public void begin() {
+        if (checkpoints != null) {
+            checkpoints.begin(random.split());
+        }
+        if (!faults.isEmpty()) {
+            timer.after(pause(random), this::injectNext);
+        }
+        timer.after(pause(healing), this::restartSome);
+    }
+
+    private Duration pause(SplittableRandom random) {
+        return Duration.ofNanos(1 + random.nextLong(2 * meanPauseNanos));
+    }
+
+    private int anyHost() {
+        return faultRandom.nextInt(processes.hosts());
+    }
+
+    /** The leader, if there is one, as often as any of all. */
+    private int victim() {
+        int leader = cluster.leader();
+        return leader >= 0 && faultRandom.nextBoolean() ? leader : anyHost();
+    }
+
+    private void injectNext() {
+        if (timer.hasEnded()) {
+            return;
+        }
+        int number = faultsDrawn++;
+        faultRandom = random.split();
+        Fault fault = nextFault();
+        int host = victim();
+        if (plan.hasFault(number) && inject(fault, host)) {
+            injectedNumbers.set(number);
+            processes.note("fault " + number + ": " + fault + ", host " + host);
+            done.merge(fault, 1, Integer::sum);
+            boolean stillAnswers =
+                    fault == Fault.HANGING_MACHINE || fault == Fault.HANGING_DISK || fault == Fault.FULL_DISK;
+            if (!timer.isHeld() && faultRandom.nextInt(stillAnswers ? 2 : FAULTS_PER_TRIAL) == 0) {
+                availability.check(host, faultRandom);
+            }
+        }
+        timer.after(pause(random), this::injectNext);
+    }
+
+    /** A cluster under faults can seldom spare a disk, so the faults that cost one are preferred when it can. */
+    private Fault nextFault() {
+        // An upgrade completes only while all members answer, which is most likely at the beginning.
+        if (faultsDrawn == 1 && faults.contains(Fault.MIXED_VERSIONS) && faultRandom.nextBoolean()) {
+            return Fault.MIXED_VERSIONS;
+        }
+        List<Fault> rare = faults.stream().filter(LOSE_A_DISK::contains).toList();
+        List<Fault> choice = !rare.isEmpty() && operator.canLoseADisk() && faultRandom.nextInt(3) == 0 ? rare : faults;
+        if (checkpoints != null && faultRandom.nextInt(3) == 0) {
+            List<Fault> own =
+                    faults.stream().filter(CheckpointFaults.ALL::contains).toList();
+            choice = own.isEmpty() ? choice : own;
+        }
+        return choice.get(faultRandom.nextInt(choice.size()));
+    }
+
+    private void restartSome() {
+        if (!timer.hasEnded()) {
+            operator.restartSome(healing);
+            timer.after(pause(healing), this::restartSome);
+        }
+    }
+
+    /** Tells whether a trial of the availability is under way, which nobody may help by ending the faults. */
+    public boolean isInTrial() {
+        return timer.isHeld();
+    }
+
+    /** Ends all faults. */
+    public void endFaults() {
+        timer.end();
+        processes.endFaults();
+    }
+
+    /** Undoes something after a while. */
+    private void mendLater(Runnable mending) {
+        timer.repairLater(faultRandom, mending);
+    }
+
+    private boolean inject(Fault fault, int host) {
+        Host machine = processes.host(host);
+        return switch (fault) {
+            case POWER,
+                    POWER_IN_WRITE,
+                    POWER_OF_ALL,
+                    KILL,
+                    CLOCK,
+                    SLOW_MACHINE,
+                    SLOW_SNAPSHOTS,
+                    APPLICATION_THROWS,
+                    HANGING_MACHINE -> processFaults.inject(fault, host, faultRandom);
+            case BRIDGE, ONE_WAY, FLAP, RESET, RESETS, SLOW_LINK, SLOW_NETWORK, BAD_NETWORK, REPLAY ->
+                network.inject(fault, host, faultRandom);
+            case SLOW_DISK, HANGING_DISK, FULL_DISK, SYNC_ERROR, WRITE_ERROR ->
+                diskFaults.inject(fault, host, faultRandom);
+            case CRASH_LOOP ->
+                processes.ifUp(host, () -> leaders.crashLoop(host, 1 + faultRandom.nextInt(5), faultRandom));
+            case CLOSE -> processes.ifUp(host, () -> cluster.close(host));
+            case ROLLING_RESTART -> {
+                for (int i = 0; i < processes.hosts(); i++) {
+                    int each = i;
+                    timer.after(Duration.ofNanos(5 * Timing.ELECTION_NANOS * i), () -> {
+                        if (!timer.hasEnded() && processes.isUp(each)) {
+                            cluster.close(each);
+                        }
+                    });
+                }
+                yield true;
+            }
+            case PAUSE -> processes.ifUp(host, () -> leaders.freeze(host, faultRandom));
+            case ISOLATE -> {
+                processes.isolate(host);
+                leaders.maybeProbe(host, faultRandom);
+                mendLater(processes::mend);
+                yield true;
+            }
+            case DEAF -> {
+                network.deafen(host);
+                leaders.maybeProbe(host, faultRandom);
+                mendLater(processes::mend);
+                yield true;
+            }
+            case LEAVE_BEHIND -> {
+                int leader = cluster.leader();
+                boolean begins = leader >= 0 && done.getOrDefault(fault, 0) < MAX_OVERLOADS;
+                if (begins) {
+                    leaders.leaveBehind(leader, faultRandom);
+                }
+                yield begins;
+            }
+            case PARTITION -> {
+                network.partition(faultRandom);
+                leaders.maybeProbe(host, faultRandom);
+                mendLater(processes::mend);
+                yield true;
+            }
+            case ROTTEN_LOG -> dataLoss.rotLog(host, faultRandom);
+            case ROTTEN_TAIL -> processes.ifUp(host, () -> dataLoss.rotTail(host, faultRandom));
+            case ROTTEN_SNAPSHOT -> dataLoss.rotSnapshot(host, faultRandom);
+            case OVERLOAD ->
+                done.getOrDefault(fault, 0) < MAX_OVERLOADS
+                        && processes.ifUp(
+                                host, () -> extraClients.ask(host, 10 + faultRandom.nextInt(20), faultRandom));
+            case EMPTY_DISK -> dataLoss.lose(host);
+            case EMPTY_CONTAINER -> {
+                boolean lost = dataLoss.lose(host);
+                if (lost) {
+                    processes.move(host);
+                    operator.rejoinAtOnce(host, faultRandom.nextBoolean());
+                }
+                yield lost;
+            }
+            case MOVE -> done.getOrDefault(fault, 0) < MAX_MOVES && processes.ifUp(host, () -> move(host));
+            case MOVE_ALL -> {
+                boolean moves = done.getOrDefault(fault, 0) < MAX_MOVES;
+                for (int i = 0; i < processes.hosts() && moves; i++) {
+                    move(i);
+                }
+                yield moves;
+            }
+            case JOIN -> members.join(1 + faultRandom.nextInt(2));
+            case JOINER_GIVES_UP -> {
+                boolean joins = members.join(1);
+                if (joins) {
+                    int joiner = processes.hosts() - 1;
+                    timer.after(
+                            Duration.ofNanos(faultRandom.nextLong(Timing.ELECTION_NANOS)),
+                            () -> processes.ifUp(joiner, () -> processes.kill(joiner)));
+                }
+                yield joins;
+            }
+            case LEAVE -> members.leave(host);
+            case REMOVE -> members.remove(host, faultRandom);
+            case REMOVE_LEADER -> {
+                int leader = cluster.leader();
+                yield leader >= 0 && members.remove(leader, faultRandom);
+            }
+            case DEMOTE -> members.demote(List.of(host));
+            case PROMOTE -> members.promote();
+            case JOINT -> {
+                boolean begun = members.demote(List.of(host, anyHost()));
+                if (begun) {
+                    mendLater(operator::leaveJoint);
+                }
+                yield begun;
+            }
+            case TRANSFER -> members.transfer(host, faultRandom);
+            case TRANSFER_UNHEARD -> {
+                int leader = cluster.leader();
+                boolean begins = leader >= 0 && done.getOrDefault(fault, 0) < LeaderFaults.MAX_PROBES;
+                yield begins && processes.ifUp(leader, () -> leaders.transferAndDeafen(leader, faultRandom));
+            }
+            case STEP_DOWN -> {
+                RaftNode node = cluster.node(host);
+                yield node != null
+                        && cluster.onMember(
+                                host,
+                                "Raft.stepDown/1",
+                                raft -> raft.stepDown(node.view().term()));
+            }
+            case FORGET_LEADER -> members.forgetLeader(host);
+            case SNAPSHOT -> cluster.onMember(host, "Raft.snapshot/0", Raft::snapshot);
+            case JOIN_AMID_SNAPSHOT -> {
+                machine.setSlowSnapshots(10 * Timing.ELECTION_NANOS);
+                mendLater(() -> machine.setSlowSnapshots(0));
+                yield cluster.onMember(host, "Raft.snapshot/0", Raft::snapshot) && members.join(1);
+            }
+            case SECOND_CLUSTER -> {
+                // At the first member's address it may be a founder whose volume is not mounted.
+                boolean founder = cluster.id(host) == 1 && faultRandom.nextBoolean();
+                yield done.getOrDefault(fault, 0) < MAX_MOVES
+                        && otherClusters.mayStart()
+                        && processes.ifUp(host, () -> reuseAddress(host, founder ? 1 : OtherClusters.UNRELATED_ID));
+            }
+            case EMPTY_FOUNDER -> {
+                boolean lost = cluster.id(0) == 1 && otherClusters.mayStart() && dataLoss.lose(0);
+                if (lost) {
+                    reuseAddress(0, 1);
+                    operator.rejoinAtOnce(0, faultRandom.nextBoolean());
+                }
+                yield lost;
+            }
+            case WRONG_PROMOTION -> {
+                int learner = members.learner();
+                yield learner >= 0 && changeWhileBroken(List.of(learner), () -> members.promote(learner, faultRandom));
+            }
+            case WRONG_REMOVAL -> {
+                List<Integer> voters = members.voters(faultRandom);
+                Runnable change = faultRandom.nextBoolean()
+                        ? () -> members.remove(voters.get(0), faultRandom)
+                        : () -> members.demote(voters.get(0), faultRandom);
+                yield voters.size() > 2
+                        && operator.mayAskForFewerVoters()
+                        && changeWhileBroken(voters.subList(voters.size() / 2 + 1, voters.size()), change);
+            }
+            case TORN_APPEND -> processes.ifUp(host, () -> tearAppend(host, faultRandom));
+            case THROWING_COMMAND ->
+                done.getOrDefault(fault, 0) < MAX_THROWING_COMMANDS
+                        && processes.ifUp(host, machine::makeNextCommandThrow);
+            case MIXED_VERSIONS -> {
+                versions.inject(host, faultRandom);
+                yield true;
+            }
+            case CAMPAIGN -> members.campaign(host);
+            case REFUSALS -> {
+                int leader = cluster.leader();
+                boolean begins = leader >= 0 && done.getOrDefault(fault, 0) < LeaderFaults.MAX_PROBES;
+                yield begins && processes.ifUp(leader, () -> leaders.refuseConnections(leader, faultRandom));
+            }
+            case FAILED_CHECKPOINT,
+                    POWER_IN_CHECKPOINT,
+                    POWER_AFTER_CHECKPOINT,
+                    FULL_IN_CHECKPOINT,
+                    ROTTEN_CHECKPOINT,
+                    LOST_CHECKPOINT_FILE,
+                    NO_HARD_LINKS,
+                    BACK_TO_HEAP,
+                    UNREADABLE_CHECKPOINT,
+                    NEW_LEADER_IN_TRANSFER -> checkpoints != null && checkpoints.inject(fault, host, faultRandom);
+        };
+    }
+
+    /** Moves a host, and starts the founder of another cluster at its old address. */
+    private void reuseAddress(int host, long founder) {
+        String address = processes.address(host);
+        move(host);
+        if (founder == OtherClusters.UNRELATED_ID && otherClusters.mayStartOtherKind() && faultRandom.nextBoolean()) {
+            otherClusters.startOtherKind(address);
+        } else {
+            otherClusters.start(founder, address);
+        }
+    }
+
+    /** Keeps hosts from storing entries, and asks for a change of members meanwhile. */
+    private boolean changeWhileBroken(List<Integer> hosts, Runnable change) {
+        List<Fault> causes = List.of(Fault.POWER, Fault.HANGING_DISK, Fault.ISOLATE);
+        boolean broken = false;
+        for (int host : hosts) {
+            broken |= inject(causes.get(faultRandom.nextInt(causes.size())), host);
+        }
+        if (broken) {
+            availability.checkChange(hosts, faultRandom, change);
+        }
+        return broken;
+    }
+
+    /** Lets a host miss several changes of members, and some commands. */
+    private void tearAppend(int host, SplittableRandom faultRandom) {
+        network.deafen(host);
+        if (faultRandom.nextBoolean() || !members.join(1)) {
+            members.remove(anyHost(), faultRandom);
+        }
+        Duration half = Duration.ofNanos(Timing.ELECTION_NANOS / 5 + faultRandom.nextLong(Timing.ELECTION_NANOS));
+        timer.after(half.dividedBy(3), members::addLeaderAgain);
+        timer.after(half.dividedBy(2), members::addLeaderAgain);
+        timer.after(half, () -> leaders.askLeader(12, faultRandom));
+        timer.after(half.multipliedBy(2), () -> {
+            if (!timer.hasEnded()) {
+                processes.host(host).tearNextAppend();
+                processes.mend();
+            }
+        });
+    }
+
+    private void move(int host) {
+        processes.crash(host);
+        processes.move(host);
+    }
+}

@@ -1,0 +1,86 @@
+package dev.coracle.testkit.internal.nemesis;
+
+import dev.coracle.testkit.internal.application.Application;
+import dev.coracle.testkit.internal.application.Releases;
+import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.cluster.Operator;
+import dev.coracle.testkit.internal.fault.FaultTimer;
+import dev.coracle.testkit.internal.world.Processes;
+import java.time.Duration;
+import java.util.SplittableRandom;
+
+/** Rolls out new versions of the {@link Application} and rolls single members back, while clients use the new commands. */
+final class VersionFaults {
+    private static final long ROLLOUT_NANOS = Timing.ELECTION_NANOS;
+    private static final int WRITES = 12;
+
+    private final Processes processes;
+    private final Releases releases;
+    private final Operator operator;
+    private final MemberFaults members;
+    private final AvailabilityCheck.Writer writer;
+    private final FaultTimer timer;
+
+    VersionFaults(
+            Processes processes,
+            Releases releases,
+            Operator operator,
+            MemberFaults members,
+            AvailabilityCheck.Writer writer,
+            FaultTimer timer) {
+        this.processes = processes;
+        this.releases = releases;
+        this.operator = operator;
+        this.members = members;
+        this.writer = writer;
+        this.timer = timer;
+    }
+
+    /** Upgrades each host at a random time. The previous version comes back after the first new command, and often before. */
+    void inject(int victim, SplittableRandom random) {
+        Runnable comeBack = () -> {
+            if (random.nextBoolean() && members.join(1)) {
+                rollBack(processes.hosts() - 1, random);
+            } else {
+                rollBack(victim, random);
+            }
+        };
+        releases.publish(() -> within(Timing.TICK.toNanos(), random, comeBack));
+        for (int i = 0; i < processes.hosts(); i++) {
+            int host = i;
+            within(ROLLOUT_NANOS, random, () -> {
+                if (!processes.isUp(host) || releases.isOutdated(processes.host(host))) {
+                    restart(host, random);
+                }
+            });
+        }
+        for (int i = 0; i < WRITES; i++) {
+            within(
+                    6 * ROLLOUT_NANOS,
+                    random,
+                    () -> releases.withNewCommands(() -> writer.write(random.nextInt(processes.hosts()), index -> {})));
+        }
+        if (random.nextBoolean()) {
+            within(2 * ROLLOUT_NANOS, random, comeBack);
+        }
+    }
+
+    /** Starts the previous version once. The host's next start has the newest one again. */
+    private void rollBack(int host, SplittableRandom random) {
+        processes.note("host " + host + ": is rolled back");
+        releases.withPreviousVersion(() -> restart(host, random));
+    }
+
+    private void restart(int host, SplittableRandom random) {
+        if (random.nextBoolean()) {
+            processes.crash(host);
+        } else if (processes.isUp(host)) {
+            processes.kill(host);
+        }
+        operator.start(host);
+    }
+
+    private void within(long nanos, SplittableRandom random, Runnable action) {
+        timer.unlessEnded(Duration.ofNanos(random.nextLong(nanos)), action);
+    }
+}

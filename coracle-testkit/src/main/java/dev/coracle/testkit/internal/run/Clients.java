@@ -1,0 +1,387 @@
+package dev.coracle.testkit.internal.run;
+
+import dev.coracle.ClientSession;
+import dev.coracle.Consistency;
+import dev.coracle.Proposer;
+import dev.coracle.RaftClient;
+import dev.coracle.RaftException;
+import dev.coracle.StateMachine;
+import dev.coracle.testkit.Invariant;
+import dev.coracle.testkit.Workload;
+import dev.coracle.testkit.history.History;
+import dev.coracle.testkit.internal.application.Application;
+import dev.coracle.testkit.internal.base.Numbered;
+import dev.coracle.testkit.internal.base.Plan;
+import dev.coracle.testkit.internal.check.CommandLedger;
+import dev.coracle.testkit.internal.cluster.Cluster;
+import dev.coracle.testkit.internal.cluster.Gateway;
+import dev.coracle.testkit.internal.cluster.RemoteClient;
+import dev.coracle.testkit.internal.nemesis.ExtraClients;
+import dev.coracle.testkit.internal.world.Processes;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The clients of a workload: each does one action at a time, at any member or through a {@link RaftClient}, and records what it saw.
+ * Some stop waiting before their time; what they asked for may happen all the same.
+ */
+final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>> implements ExtraClients {
+    private static final int MAX_TRIES = 6;
+
+    /**
+     * How clients ask.
+     *
+     * @param sessions whether commands belong to sessions, and are tried again when their fate is unknown
+     * @param leases whether some reads go by the leader's lease
+     * @param timeout how long a member may try what it is asked
+     */
+    record Settings(boolean sessions, boolean leases, Duration timeout) {
+        /** How long a client waits for a member that may be paused or dead. */
+        Duration patience() {
+            return timeout.multipliedBy(2);
+        }
+    }
+
+    private final Settings settings;
+    private final Cluster<Numbered<C>, Numbered<R>> cluster;
+    private final Processes processes;
+    private final Application<C, R, S> application;
+    private final CommandLedger ledger;
+    private final RemoteClient<RaftClient<Numbered<C>, Numbered<R>>> remote;
+    private final Workload<C, R, S> workload;
+    private final SplittableRandom random;
+    private final History<Object, R> history = new History<>();
+    private final List<Client> clients = new ArrayList<>();
+    private final long meanPauseNanos;
+    private final int actions;
+    private final Plan plan;
+    private int left;
+    private int extraClients;
+
+    Clients(
+            Cluster<Numbered<C>, Numbered<R>> cluster,
+            Application<C, R, S> application,
+            CommandLedger ledger,
+            RemoteClient<RaftClient<Numbered<C>, Numbered<R>>> remote,
+            Workload<C, R, S> workload,
+            SplittableRandom random,
+            int actions,
+            Plan plan,
+            Settings settings) {
+        this.settings = settings;
+        this.cluster = cluster;
+        this.processes = cluster.processes();
+        this.application = application;
+        this.ledger = ledger;
+        this.remote = remote;
+        this.workload = workload;
+        this.random = random;
+        this.actions = actions;
+        this.left = actions;
+        this.plan = plan;
+        int count = 2 + random.nextInt(8);
+        this.meanPauseNanos = count * (4_000_000 + random.nextLong(24_000_000));
+        for (int i = 0; i < count; i++) {
+            clients.add(new Client("client " + i, i % 3 == 1));
+        }
+    }
+
+    History<Object, R> history() {
+        return history;
+    }
+
+    void begin() {
+        clients.forEach(Client::rest);
+    }
+
+    /** Tells whether all that was to be asked was asked, and nobody waits. */
+    boolean areDone() {
+        return left <= 0 && clients.stream().noneMatch(client -> client.waiting);
+    }
+
+    @Override
+    public void ask(int host, int times, SplittableRandom random) {
+        for (int i = 0; i < times && cluster.member(host) != null; i++) {
+            new Client("one of the crowd " + ++extraClients).ask(workload.next(random), host, false);
+        }
+    }
+
+    @Override
+    public void readAll(int host) {
+        for (Workload.Action<C, R, S> query : workload.lastQueries()) {
+            if (cluster.member(host) != null) {
+                new Client("one of the crowd " + ++extraClients).ask(query, host, false);
+            }
+        }
+    }
+
+    /** Asks a member the last queries; false if one failed. */
+    boolean askLastQueries(int host) {
+        for (Workload.Action<C, R, S> query : workload.lastQueries()) {
+            if (cluster.member(host) == null) {
+                return false;
+            }
+            Client reader = new Client("last reader of member " + host);
+            reader.ask(query, host, false);
+            if (!processes.runUntil(() -> !reader.waiting, settings.patience()) || !reader.lastSucceeded) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private final class Client {
+        private final String name;
+        private final boolean isRemote;
+        private boolean waiting;
+        private boolean lastSucceeded;
+        private @Nullable ClientSession<Numbered<C>, Numbered<R>> session;
+
+        /** The member or client that opened the session. */
+        private @Nullable Proposer<?, ?> opener;
+
+        private long nextSequence = 1;
+
+        Client(String name) {
+            this(name, false);
+        }
+
+        Client(String name, boolean isRemote) {
+            this.name = name;
+            this.isRemote = isRemote;
+        }
+
+        private void rest() {
+            processes.after(Duration.ofNanos(random.nextLong(2 * meanPauseNanos)), this::act);
+        }
+
+        private void act() {
+            if (left <= 0) {
+                return;
+            }
+            int host = random.nextInt(processes.hosts());
+            if (cluster.member(host) == null) {
+                rest();
+                return;
+            }
+            int number = actions - left;
+            left--;
+            Workload.Action<C, R, S> action = workload.next(random);
+            if (plan.hasOperation(number)) {
+                ask(action, host, true);
+            } else {
+                rest();
+            }
+        }
+
+        private void ask(Workload.Action<C, R, S> action, int host, boolean continues) {
+            waiting = true;
+            lastSucceeded = false;
+            long now = processes.time().toNanos();
+            boolean stale = action.query() != null && action.consistency() == Consistency.STALE;
+            int operation = stale
+                    ? history.invokeStale(name, cluster.runName(host), action.input(), now)
+                    : history.invoke(name, action.input(), now);
+            Numbered<C> request = application.request(action, processes.host(host));
+            if (settings.sessions && continues && action.command() != null) {
+                new SessionCommand(this, operation, request).tryOn(host);
+                return;
+            }
+            boolean[] ended = {false};
+            Consumer<Runnable> endOnce = record -> {
+                if (!ended[0]) {
+                    ended[0] = true;
+                    record.run();
+                    end(continues);
+                }
+            };
+            Gateway<Numbered<C>, Numbered<R>> gateway = gateway(host, isRemote && !stale);
+            cluster.calls()
+                    .onEnd(
+                            action.command() != null
+                                    ? gateway.propose(request)
+                                    : gateway.query(request, consistency(action)),
+                            result -> {
+                                acknowledge(request, result);
+                                endOnce.accept(() -> recordResult(operation, result));
+                            },
+                            failure -> {
+                                if (action.command() != null) {
+                                    ledger.onFailed(request.number(), failure);
+                                }
+                                endOnce.accept(() -> recordFailure(operation, isCertain(failure)));
+                            });
+            // The member may be paused or dead, so a client has a timeout of its own.
+            boolean impatient = random.nextInt(20) == 0;
+            processes.after(
+                    impatient ? settings.timeout.dividedBy(20) : settings.patience(),
+                    () -> endOnce.accept(() -> recordFailure(operation, false)));
+        }
+
+        @SuppressWarnings("NullAway") // The value is null only where the type allows it.
+        private void recordResult(int operation, Numbered<R> result) {
+            lastSucceeded = true;
+            history.ok(operation, result.value(), processes.time().toNanos());
+        }
+
+        private void end(boolean continues) {
+            waiting = false;
+            if (continues) {
+                rest();
+            }
+        }
+    }
+
+    /** A command of a session, on one member after the other until one knows what became of it. */
+    private final class SessionCommand {
+        private final Client client;
+        private final int operation;
+        private final Numbered<C> command;
+        private int tries;
+        private boolean sent;
+
+        SessionCommand(Client client, int operation, Numbered<C> command) {
+            this.client = client;
+            this.operation = operation;
+            this.command = command;
+        }
+
+        private void tryOn(int host) {
+            tries++;
+            int mine = tries;
+            Gateway<Numbered<C>, Numbered<R>> gateway = gateway(host, client.isRemote);
+            var session = client.session;
+            if (session != null && mine == 1 && random.nextInt(10) == 0) {
+                gateway.closeSession(session.id());
+                client.session = null;
+                open(gateway, mine);
+            } else if (session == null) {
+                open(gateway, mine);
+            } else {
+                propose(gateway, session, mine);
+            }
+            processes.after(settings.patience(), () -> {
+                // Whoever was asked is paused or dead.
+                if (mine == tries && client.waiting) {
+                    again();
+                }
+            });
+        }
+
+        private void open(Gateway<Numbered<C>, Numbered<R>> gateway, int mine) {
+            cluster.calls()
+                    .onEnd(
+                            gateway.openSession(),
+                            ifLatest(mine, opened -> {
+                                client.session = opened;
+                                client.opener = gateway.proposer();
+                                client.nextSequence = 1;
+                                again();
+                            }),
+                            ifLatest(mine, failure -> again()));
+        }
+
+        private void propose(
+                Gateway<Numbered<C>, Numbered<R>> gateway, ClientSession<Numbered<C>, Numbered<R>> session, int mine) {
+            // Read now: a paused member makes the call later, when the client may be at another command.
+            long sequence = client.nextSequence;
+            boolean first = !sent;
+            boolean own = first && gateway.proposer().equals(client.opener);
+            sent = true;
+            ledger.onRetry(command.number());
+            cluster.calls()
+                    .onEnd(
+                            gateway.propose(
+                                    ClientSession.class,
+                                    () -> own && session.nextSequence() == sequence
+                                            ? session
+                                            : gateway.session(session.id(), sequence),
+                                    command),
+                            ifLatest(mine, result -> {
+                                acknowledge(command, result);
+                                client.recordResult(operation, result);
+                                end();
+                            }),
+                            ifLatest(mine, failure -> {
+                                ledger.onFailed(command.number(), failure);
+                                boolean skipped = application.throwsInApply(command)
+                                        && failure.kind() == RaftException.Kind.REFUSED;
+                                if (failure.kind() != RaftException.Kind.SESSION_EXPIRED && !skipped) {
+                                    again();
+                                    return;
+                                }
+                                client.session = null;
+                                recordFailure(operation, first && isCertain(failure));
+                                end();
+                            }));
+        }
+
+        /** Ignores the outcome of a try that the client has given up. */
+        private <T> Consumer<T> ifLatest(int mine, Consumer<T> next) {
+            return outcome -> {
+                if (mine == tries) {
+                    next.accept(outcome);
+                }
+            };
+        }
+
+        private void again() {
+            int host = random.nextInt(processes.hosts());
+            if (tries < MAX_TRIES && cluster.member(host) != null) {
+                tryOn(host);
+            } else if (tries < MAX_TRIES) {
+                tries++;
+                int mine = tries;
+                processes.after(settings.timeout.dividedBy(10), () -> {
+                    if (mine == tries && client.waiting) {
+                        again();
+                    }
+                });
+            } else {
+                history.unknown(operation, processes.time().toNanos());
+                end();
+            }
+        }
+
+        private void end() {
+            tries = Integer.MAX_VALUE;
+            client.nextSequence++;
+            client.end(true);
+        }
+    }
+
+    private Gateway<Numbered<C>, Numbered<R>> gateway(int host, boolean isRemote) {
+        return isRemote
+                ? new Gateway.Remote<>(cluster.calls(), remote, settings.timeout, random)
+                : new Gateway.Embedded<>(cluster, host, settings.timeout, random);
+    }
+
+    private Consistency consistency(Workload.Action<C, R, S> query) {
+        boolean byLease = settings.leases && query.consistency() == Consistency.LINEARIZABLE && random.nextBoolean();
+        return byLease ? Consistency.LEASE : query.consistency();
+    }
+
+    private void acknowledge(Numbered<C> request, @Nullable Numbered<R> result) {
+        if (result == null || result.number() != request.number()) {
+            processes.violated(Invariant.CERTAINTY, "request " + request.number() + " got the result " + result);
+        } else if (request.value() != null) {
+            ledger.onAcknowledged(request.number());
+        }
+    }
+
+    private void recordFailure(int operation, boolean certain) {
+        if (certain) {
+            history.failed(operation, processes.time().toNanos());
+        } else {
+            history.unknown(operation, processes.time().toNanos());
+        }
+    }
+
+    private static boolean isCertain(RaftException failure) {
+        return failure.certainty() != RaftException.Certainty.UNKNOWN;
+    }
+}

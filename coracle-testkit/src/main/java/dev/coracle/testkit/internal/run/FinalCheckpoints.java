@@ -1,0 +1,75 @@
+package dev.coracle.testkit.internal.run;
+
+import dev.coracle.Raft;
+import dev.coracle.testkit.Invariant;
+import dev.coracle.testkit.internal.application.DiskMachines;
+import dev.coracle.testkit.internal.base.MemberFiles;
+import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.cluster.Cluster;
+import dev.coracle.testkit.internal.world.Processes;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * Checks the checkpoints after all faults have ended: the leader must be able to take one, and no member may keep more
+ * than one. Members that still run on the heap, or whose files may be damaged without their knowledge, are restarted first.
+ */
+final class FinalCheckpoints {
+    private final Cluster<?, ?> cluster;
+    private final Processes processes;
+    private final DiskMachines machines;
+    private final RunSteps steps;
+
+    FinalCheckpoints(Cluster<?, ?> cluster, DiskMachines machines, RunSteps steps) {
+        this.cluster = cluster;
+        this.processes = cluster.processes();
+        this.machines = machines;
+        this.steps = steps;
+    }
+
+    void run() {
+        // An abandoned backup holds its checkpoint for a minute.
+        long untilNanos =
+                processes.time().plus(Timing.RECOVERY_LIMIT).plusMinutes(1).toNanos();
+        machines.setStartsOnHeap(false);
+        for (int host = 0; host < processes.hosts(); host++) {
+            if (machines.runsOnHeap(host) || !steps.operator().hasIntactDisk(host)) {
+                processes.kill(host);
+            }
+        }
+        steps.recover(untilNanos);
+        while (!machines.holdsCheckpoint(cluster.leader())) {
+            RunSteps.require(
+                    Invariant.RECOVERY, processes.time().toNanos() < untilNanos, "the leader takes no checkpoint");
+            cluster.onMember(cluster.leader(), "Raft.snapshot/0", Raft::snapshot);
+            processes.run(RunSteps.STEP);
+            steps.recover(untilNanos);
+        }
+        for (int host = 0; host < processes.hosts(); host++) {
+            while (steps.operator().isMember(host)
+                    && list(host, MemberFiles.CHECKPOINTS).size() > 1) {
+                boolean secondSnapshot = list(host, MemberFiles.SNAPSHOTS).stream()
+                                .filter(DiskMachines::isSnapshot)
+                                .count()
+                        > 1;
+                RunSteps.require(
+                        secondSnapshot ? Invariant.ROOM_SUFFICES : Invariant.ONE_CHECKPOINT_KEPT,
+                        processes.time().toNanos() < untilNanos,
+                        "host " + host + " keeps " + list(host, MemberFiles.CHECKPOINTS));
+                processes.run(RunSteps.STEP);
+            }
+        }
+        steps.recover(untilNanos);
+    }
+
+    private List<String> list(int host, Path directory) {
+        var disk = processes.process(host).world().disk();
+        try {
+            return disk.exists(directory) ? disk.list(directory) : List.of();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

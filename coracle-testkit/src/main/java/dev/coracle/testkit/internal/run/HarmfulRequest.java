@@ -1,0 +1,169 @@
+package dev.coracle.testkit.internal.run;
+
+import dev.coracle.ClusterClient;
+import dev.coracle.Member;
+import dev.coracle.RaftClient;
+import dev.coracle.RaftException;
+import dev.coracle.testkit.Invariant;
+import dev.coracle.testkit.internal.application.Application;
+import dev.coracle.testkit.internal.base.BugError;
+import dev.coracle.testkit.internal.base.Numbered;
+import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.cluster.Cluster;
+import dev.coracle.testkit.internal.cluster.Operator;
+import dev.coracle.testkit.internal.nemesis.AvailabilityCheck;
+import dev.coracle.testkit.internal.world.Processes;
+import dev.coracle.testkit.internal.world.SimProcess;
+import java.io.OutputStream;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends one request whose application code hangs or throws on every member that runs it, and checks {@link
+ * Invariant#HARM_STAYS_LOCAL}. The cluster is whole, since a client that loses touch with a member may rightly ask the next.
+ */
+final class HarmfulRequest<C, R extends @Nullable Object> {
+    /** Long enough for a client to give up on two members, and to reach a third. */
+    private static final Duration TIMEOUT = Duration.ofMillis(2_500);
+
+    /** Lets the members that have just started or caught up settle down. */
+    private static final Duration SETTLING = Duration.ofNanos(3 * Timing.ELECTION_NANOS);
+
+    /** The numbers of the calls that make a member pin its state: for a backup, a verification and its trial. */
+    private static final List<Integer> PINNING_CALLS = List.of(17, 40, 41);
+
+    private final Cluster<Numbered<C>, Numbered<R>> cluster;
+    private final Processes processes;
+    private final Operator operator;
+    private final Application<C, R, ?> application;
+    private final AvailabilityCheck.Writer writer;
+    private final SplittableRandom random;
+
+    /** The addresses of the members that hang, once for each call. */
+    private final List<String> hung = new ArrayList<>();
+
+    private boolean written;
+
+    HarmfulRequest(
+            Cluster<Numbered<C>, Numbered<R>> cluster,
+            Operator operator,
+            Application<C, R, ?> application,
+            AvailabilityCheck.Writer writer,
+            SplittableRandom random) {
+        this.cluster = cluster;
+        this.processes = cluster.processes();
+        this.operator = operator;
+        this.application = application;
+        this.writer = writer;
+        this.random = random;
+    }
+
+    /** The members go on afterwards. One that stops instead is reported by the cluster. */
+    void run() {
+        processes.run(SETTLING);
+        int leader = cluster.leader();
+        if (!operator.isHealthy() || leader < 0 || voters() < 2) {
+            return;
+        }
+        List<SimProcess> members = IntStream.range(0, processes.hosts())
+                .filter(operator::isMember)
+                .mapToObj(processes::process)
+                .toList();
+        if (random.nextBoolean()) {
+            members.forEach(member -> member.allowHarm(() -> {}));
+            query(leader);
+        } else {
+            boolean hangs = random.nextInt(3) > 0;
+            members.forEach(member -> member.allowHarm(() -> {
+                if (PINNING_CALLS.stream().noneMatch(member::wasCalled)) {
+                    // A snapshot that was due.
+                    return;
+                }
+                if (!hangs) {
+                    throw new BugError();
+                }
+                hang(member);
+            }));
+            pin();
+            if (random.nextBoolean()) {
+                // An operator tries again.
+                pin();
+            }
+        }
+        members.forEach(SimProcess::endHarm);
+    }
+
+    private long voters() {
+        return operator.members().stream()
+                .filter(member -> member.role() != Member.Role.LEARNER)
+                .count();
+    }
+
+    private void hang(SimProcess member) {
+        hung.add(member.host().address());
+        processes.note(member.host().address() + ": hangs in a request");
+        member.hang();
+    }
+
+    private void query(int leader) {
+        processes.note("a query hangs wherever it runs");
+        RaftClient<Numbered<C>, Numbered<R>> client = cluster.openClient();
+        CompletableFuture<?> harmful =
+                client.query(application.emptyQuery(host -> hang(Objects.requireNonNull(host.process()))), TIMEOUT);
+        processes.runUntil(() -> !hung.isEmpty(), TIMEOUT);
+        CompletableFuture<?> behind = client.query(application.emptyQuery(host -> {}), TIMEOUT);
+        if (random.nextBoolean()) {
+            // Leadership also moves before the member has noticed that it hangs.
+            long term = Objects.requireNonNull(cluster.node(leader)).view().term();
+            cluster.onMember(leader, "Raft.stepDown/1", raft -> raft.stepDown(term));
+        }
+        processes.runUntil(() -> harmful.isDone() && behind.isDone(), TIMEOUT.multipliedBy(2));
+        require(hung.size() == 1, "one query hangs the members at " + hung);
+        require(
+                harmful.handle((answer, failure) ->
+                                failure != null && RaftException.of(failure).kind() == RaftException.Kind.REFUSED)
+                        .getNow(false),
+                "a query that hangs is not refused");
+        require(behind.isDone() && !behind.isCompletedExceptionally(), "a query that only waited is not answered");
+        requireWrite();
+        client.close();
+    }
+
+    private void pin() {
+        SimProcess process = processes.bootClient();
+        ClusterClient client = ClusterClient.builder()
+                .addresses(processes.addresses())
+                .requestTimeout(Timing.REQUEST_TIMEOUT)
+                .open(process.world());
+        boolean backup = random.nextBoolean();
+        processes.note((backup ? "a backup" : "a verification") + " hangs or throws wherever it pins a state");
+        CompletableFuture<?> request = backup
+                ? cluster.calls().block(process, "ClusterClient.backup/1", Duration.ofHours(1), () -> {
+                    client.backup(OutputStream.nullOutputStream());
+                    return true;
+                })
+                : client.verify(TIMEOUT);
+        processes.runUntilDone(request, TIMEOUT);
+        require(hung.size() <= 1, "one request hangs the members at " + hung);
+        client.close();
+    }
+
+    private void requireWrite() {
+        Duration electionTimeout = Duration.ofNanos(Timing.ELECTION_NANOS);
+        for (int waited = 0; !written; waited++) {
+            require(waited < AvailabilityCheck.ELECTION_TIMEOUTS, "no write succeeds while " + hung + " hangs");
+            IntStream.range(0, processes.hosts()).forEach(host -> writer.write(host, index -> written = true));
+            processes.runUntil(() -> written, electionTimeout);
+        }
+    }
+
+    private static void require(boolean holds, String otherwise) {
+        RunSteps.require(Invariant.HARM_STAYS_LOCAL, holds, otherwise);
+    }
+}

@@ -1,0 +1,290 @@
+package dev.coracle.testkit.internal.run;
+
+import dev.coracle.ClusterClient;
+import dev.coracle.Member;
+import dev.coracle.MemberReport;
+import dev.coracle.Raft;
+import dev.coracle.RaftStatus;
+import dev.coracle.Verification;
+import dev.coracle.node.Clock;
+import dev.coracle.raft.RawNode;
+import dev.coracle.testkit.Invariant;
+import dev.coracle.testkit.internal.application.Application;
+import dev.coracle.testkit.internal.base.BugError;
+import dev.coracle.testkit.internal.base.Numbered;
+import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.check.CallTracker;
+import dev.coracle.testkit.internal.check.CommandLedger;
+import dev.coracle.testkit.internal.cluster.Cluster;
+import dev.coracle.testkit.internal.cluster.RemoteClient;
+import dev.coracle.testkit.internal.nemesis.OtherClusters;
+import dev.coracle.testkit.internal.world.Processes;
+import dev.coracle.testkit.internal.world.SimProcess;
+import java.io.ByteArrayOutputStream;
+import java.time.Duration;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Makes the calls that look at a cluster or save its state, at random times, and checks the promise of each. */
+final class Inspections<C, R extends @Nullable Object> {
+    private static final long MEAN_PAUSE_NANOS = 2 * Timing.ELECTION_NANOS;
+    private static final Duration REQUEST = Timing.REQUEST_TIMEOUT;
+
+    /** The time to find the members, and for the slowest to report. */
+    private static final Duration REPORTS = REQUEST.plusSeconds(5);
+
+    /** These calls take as long as the state is large. They must end once the faults have ended. */
+    private static final Duration LARGE_STATE = Duration.ofHours(1);
+
+    /** After three election timeouts without a leader, a snapshot covers only what its member knows. */
+    private static final long WITHOUT_LEADER_NANOS = 3 * Timing.ELECTION_NANOS;
+
+    private final Cluster<Numbered<C>, Numbered<R>> cluster;
+    private final Processes processes;
+    private final Application<C, R, ?> application;
+    private final CommandLedger ledger;
+    private final RemoteClient<ClusterClient> console;
+    private final CallTracker calls;
+    private final SplittableRandom random;
+    private boolean over;
+
+    Inspections(
+            Cluster<Numbered<C>, Numbered<R>> cluster,
+            Application<C, R, ?> application,
+            CommandLedger ledger,
+            RemoteClient<ClusterClient> console,
+            SplittableRandom random) {
+        this.cluster = cluster;
+        this.processes = cluster.processes();
+        this.application = application;
+        this.ledger = ledger;
+        this.console = console;
+        this.calls = cluster.calls();
+        this.random = random;
+    }
+
+    void begin() {
+        processes.after(Duration.ofNanos(random.nextLong(2 * MEAN_PAUSE_NANOS)), () -> {
+            if (!over) {
+                inspect(random.nextInt(processes.hosts()));
+                begin();
+            }
+        });
+    }
+
+    void end() {
+        over = true;
+    }
+
+    /** Writes by way of the member on a host, if there is one; {@code done} gets the entry's index. */
+    void write(int host, LongConsumer done) {
+        var raft = cluster.member(host);
+        if (raft == null) {
+            return;
+        }
+        Numbered<C> command = application.emptyWrite();
+        calls.onEnd(
+                calls.make(
+                        processes.process(host),
+                        "Raft.proposeWithIndex/1",
+                        REQUEST,
+                        () -> raft.proposeWithIndex(command)),
+                applied -> {
+                    ledger.onAcknowledged(command.number());
+                    require(
+                            Invariant.CERTAINTY,
+                            applied.index() == ledger.indexOf(command.number()),
+                            "a wrong index in " + applied);
+                    done.accept(applied.index());
+                },
+                failure -> ledger.onFailed(command.number(), failure));
+    }
+
+    private void inspect(int host) {
+        var raft = cluster.member(host);
+        if (raft == null) {
+            return;
+        }
+        SimProcess process = processes.process(host);
+        switch (random.nextInt(11)) {
+            case 0 -> check(calls.block(process, "Raft.status/0", REQUEST, raft::status), this::checkStatus);
+            case 1 -> check(calls.make(process, "Raft.statusAsync/0", REQUEST, raft::statusAsync), this::checkStatus);
+            case 2 -> check(calls.make(process, "Raft.reports/0", REPORTS, raft::reports), this::checkReports);
+            case 3 -> check(remotely("ClusterClient.status/0", REPORTS, console.get()::status), this::checkReports);
+            case 4 ->
+                check(
+                        remotely("ClusterClient.members/0", REPORTS, console.get()::members),
+                        members -> members.forEach(this::checkMember));
+            case 5 -> check(calls.make(process, "Raft.awaitLeader/0", REQUEST, raft::awaitLeader), this::checkMember);
+            case 6 -> write(host, index -> readAt(random.nextInt(processes.hosts()), index));
+            case 7 -> write(host, index -> awaitAppliedEverywhere(host, index));
+            case 8 -> save(host);
+            case 9 -> verify(process, raft);
+            default -> {
+                // Two operators who do not know of each other.
+                save(host);
+                processes.after(
+                        Duration.ofNanos(random.nextLong(Timing.TICK.toNanos())),
+                        () -> write(host, index -> save(host)));
+            }
+        }
+    }
+
+    private void verify(SimProcess process, Raft<?, ?, ?> raft) {
+        ClusterClient client = console.get();
+        Duration timeout = Duration.ofMillis(random.nextInt(100, 3_000));
+        long acknowledged = ledger.acknowledgedIndex();
+        CompletableFuture<Verification> call = random.nextBoolean()
+                ? calls.make(process, "Raft.verify/1", timeout, () -> raft.verify(timeout))
+                : remotely("ClusterClient.verify/1", timeout, () -> client.verify(timeout));
+        check(call, result -> {
+            processes.note(
+                    "verified " + result.digests().keySet() + " at " + result.index() + ": " + result.problems());
+            require(
+                    Invariant.EQUAL_STATES_VERIFY,
+                    result.differing().isEmpty()
+                            && result.problems().stream()
+                                    .noneMatch(text -> text.contains("not pinned")
+                                            || (text.contains("threw") && !text.contains(BugError.class.getName())))
+                            && (result.digests().isEmpty()
+                                    ? !result.problems().isEmpty()
+                                    : result.index() > acknowledged),
+                    result + ", and " + acknowledged + " was acknowledged before the call");
+        });
+    }
+
+    private void save(int host) {
+        var raft = cluster.member(host);
+        if (raft == null) {
+            return;
+        }
+        SimProcess process = processes.process(host);
+        ClusterClient client = console.get();
+        Member member = Member.voter(raft.id(), raft.raftAddress());
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        long acknowledged = ledger.acknowledgedIndex();
+        // A first member takes calls before the others have confirmed its id and its node runs.
+        var node = cluster.node(host);
+        long applied = node == null ? 0 : node.view().applied();
+        Clock clock = processes.host(host).clock();
+        long leaderlessNanos = clock.nanoTime() + WITHOUT_LEADER_NANOS;
+        // A member that restarts during a client's call may have forgotten the last commits.
+        LongSupplier known = () -> process.hasEnded() ? 0 : applied;
+        int way = random.nextInt(4);
+        CompletableFuture<Long> covered = switch (way) {
+            case 0 -> calls.make(process, "Raft.snapshot/0", REQUEST, raft::snapshot);
+            case 1 -> remotely("ClusterClient.snapshot/1", LARGE_STATE, () -> client.snapshot(member));
+            case 2 ->
+                calls.block(process, "Raft.backup/1", LARGE_STATE, () -> {
+                    raft.backup(out);
+                    return Application.lastIndexIn(out.toByteArray());
+                });
+            default ->
+                calls.block(console.process(), "ClusterClient.backup/1", LARGE_STATE, () -> {
+                    client.backup(out);
+                    return Application.lastIndexIn(out.toByteArray());
+                });
+        };
+        check(
+                covered,
+                index -> require(
+                        Invariant.BACKUP_COMPLETE,
+                        index >= acknowledged
+                                || (way < 2 && index >= known.getAsLong() && clock.nanoTime() >= leaderlessNanos),
+                        (way < 2 ? "a snapshot" : "a backup") + " ends at index " + index + ", and " + acknowledged
+                                + " was acknowledged before the call"));
+    }
+
+    private void readAt(int host, long index) {
+        var raft = cluster.member(host);
+        if (raft != null) {
+            check(
+                    calls.make(
+                            processes.process(host),
+                            "Raft.readAt/2",
+                            REQUEST,
+                            () -> raft.readAt(
+                                    index, state -> application.machine(state).lastIndex())),
+                    seen -> require(
+                            Invariant.LINEARIZABILITY,
+                            seen >= index,
+                            "a read at index " + index + " saw the state of " + seen));
+        }
+    }
+
+    private void awaitAppliedEverywhere(int host, long index) {
+        var raft = cluster.member(host);
+        if (raft == null) {
+            return;
+        }
+        List<Member> before = raft.members();
+        check(
+                calls.make(
+                        processes.process(host),
+                        "Raft.awaitAppliedEverywhere/1",
+                        REQUEST,
+                        () -> raft.awaitAppliedEverywhere(index)),
+                nothing -> {
+                    for (Member member : raft.members()) {
+                        int other = cluster.hostOf(member.id());
+                        if (other >= 0 && before.contains(member)) {
+                            require(
+                                    Invariant.CERTAINTY,
+                                    application.lastAppliedOn(processes.host(other)) >= index,
+                                    "index " + index + " was reported as applied everywhere, and " + member
+                                            + " lacks it");
+                        }
+                    }
+                });
+    }
+
+    private void checkStatus(RaftStatus status) {
+        checkLeader(status.leader(), status.term());
+        require(
+                Invariant.OWN_INVARIANTS,
+                status.applied() <= status.commit(),
+                "node " + status.id() + " has applied more than is committed");
+    }
+
+    private void checkReports(List<MemberReport> reports) {
+        for (MemberReport report : reports) {
+            checkMember(report.member());
+            checkLeader(report.leader(), report.term());
+        }
+    }
+
+    private void checkLeader(long leader, long term) {
+        require(
+                Invariant.ELECTION_SAFETY,
+                leader == RawNode.NONE || cluster.raftChecker().mayHaveLed(leader, term),
+                "a status names node " + leader + " as the leader of term " + term + ", which had another one");
+    }
+
+    private void checkMember(Member member) {
+        require(
+                Invariant.CLUSTERS_APART,
+                member.id() != OtherClusters.UNRELATED_ID,
+                member + " belongs to another cluster");
+    }
+
+    private <T> CompletableFuture<T> remotely(String name, Duration timeout, Supplier<CompletableFuture<T>> call) {
+        return console.track(calls.make(console.process(), name, timeout, call));
+    }
+
+    /** During faults each of these calls may fail; a success must keep its promise. */
+    private <T extends @Nullable Object> void check(CompletableFuture<T> call, Consumer<T> promise) {
+        calls.onEnd(call, promise, failure -> {});
+    }
+
+    private void require(Invariant invariant, boolean holds, String otherwise) {
+        if (!holds) {
+            processes.violated(invariant, otherwise);
+        }
+    }
+}

@@ -1,0 +1,147 @@
+package dev.coracle.testkit.internal.run;
+
+import dev.coracle.ClusterClient;
+import dev.coracle.testkit.Fault;
+import dev.coracle.testkit.Invariant;
+import dev.coracle.testkit.SeedReport;
+import dev.coracle.testkit.Violation;
+import dev.coracle.testkit.history.CheckResult;
+import dev.coracle.testkit.history.History;
+import dev.coracle.testkit.history.HistoryPicture;
+import dev.coracle.testkit.history.LinearizabilityChecker;
+import dev.coracle.testkit.history.Model;
+import dev.coracle.testkit.history.Operation;
+import dev.coracle.testkit.history.Outcome;
+import dev.coracle.testkit.history.Verdict;
+import dev.coracle.testkit.internal.application.DiskMachines;
+import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.cluster.Cluster;
+import dev.coracle.testkit.internal.cluster.Operator;
+import dev.coracle.testkit.internal.cluster.RemoteClient;
+import dev.coracle.testkit.internal.world.Processes;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
+
+/** What every {@link SeedRun} does with its cluster: founding it, waiting for its recovery, and the last checks. */
+final class RunSteps {
+    /** How often the operator looks at a cluster that recovers. */
+    static final Duration STEP = Duration.ofMillis(200);
+
+    private final Cluster<?, ?> cluster;
+    private final Processes processes;
+    private final Operator operator;
+
+    /** Adds so many hosts, and starts their members. */
+    RunSteps(Cluster<?, ?> cluster, int count, SplittableRandom random) {
+        this.cluster = cluster;
+        this.processes = cluster.processes();
+        for (int i = 0; i < count; i++) {
+            processes.host(processes.addHost()).setUsualSnapshotTime(Timing.ELECTION_NANOS / 2);
+        }
+        // The members are listed, or one founds the cluster and the others join it.
+        int listed = random.nextInt(3) == 0 ? 1 : count;
+        operator = new Operator(cluster, listed);
+        for (int i = 0; i < count; i++) {
+            if (i >= listed) {
+                operator.onHostAdded();
+            }
+            operator.start(i);
+        }
+    }
+
+    Operator operator() {
+        return operator;
+    }
+
+    /** The client of the operator's command line. */
+    RemoteClient<ClusterClient> openConsole() {
+        return new RemoteClient<>(
+                processes.bootClient(),
+                world -> ClusterClient.builder()
+                        .addresses(processes.addresses())
+                        .requestTimeout(Timing.REQUEST_TIMEOUT)
+                        .open(world),
+                (process, client) -> cluster.calls().run(process, "ClusterClient.close/0", client::close));
+    }
+
+    /** Until all is well, with an operator who starts what is down. */
+    void recover(long untilNanos) {
+        do {
+            if (processes.time().toNanos() >= untilNanos) {
+                throw new Violation(
+                        Invariant.RECOVERY,
+                        "the cluster does not recover: " + cluster + "\n" + cluster.leaderStatus(),
+                        null);
+            }
+            operator.repair();
+        } while (!processes.runUntil(operator::isHealthy, STEP));
+    }
+
+    /** Lets time pass until all calls have ended. */
+    void awaitCalls(long untilNanos) {
+        while (!cluster.calls().pending().isEmpty()) {
+            require(
+                    Invariant.EVERY_REQUEST_ENDS,
+                    processes.time().toNanos() < untilNanos,
+                    "calls do not end: " + cluster.calls().pending());
+            processes.run(STEP);
+        }
+    }
+
+    void compareStates() {
+        for (int host = 0; host < processes.hosts(); host++) {
+            var machine = cluster.machine(host);
+            if (cluster.member(host) != null && machine != null) {
+                machine.compareState();
+            }
+        }
+        Violation differing = cluster.machineChecker().violation();
+        if (differing != null) {
+            throw differing;
+        }
+    }
+
+    SeedReport report(long seed, Map<Fault, Integer> faults, List<History<?, ?>> histories) {
+        int operations = 0;
+        int done = 0;
+        for (History<?, ?> history : histories) {
+            for (Operation<?, ?> operation : history.operations()) {
+                operations++;
+                done += operation.outcome() == Outcome.OK ? 1 : 0;
+            }
+        }
+        return new SeedReport(
+                seed,
+                processes.network().trace(),
+                processes.time(),
+                processes.happened(),
+                cluster.elections(),
+                faults,
+                operations,
+                done,
+                cluster.machineChecker().applied(),
+                cluster.machineChecker().restored(),
+                processes.network().lost(),
+                cluster.diskMachines().map(DiskMachines::counts).orElse(SeedReport.Checkpoints.NONE));
+    }
+
+    static <I, O extends @Nullable Object> void requireLinearizable(Model<?, I, O> model, History<I, O> history) {
+        CheckResult<I, O> result = LinearizabilityChecker.check(model, history);
+        if (result.verdict() != Verdict.LINEARIZABLE) {
+            throw new Violation(
+                    Invariant.LINEARIZABILITY,
+                    result.toString(),
+                    null,
+                    result.wrongPart().map(HistoryPicture::html).orElse(null));
+        }
+    }
+
+    static void require(Invariant invariant, boolean holds, String otherwise) {
+        if (!holds) {
+            throw new Violation(invariant, otherwise, null);
+        }
+    }
+}

@@ -1,0 +1,325 @@
+package dev.coracle.testkit.internal.run;
+
+import dev.coracle.ClusterClient;
+import dev.coracle.ClusterKind;
+import dev.coracle.node.NodeView;
+import dev.coracle.store.internal.member.StoreMachine;
+import dev.coracle.store.internal.model.Request;
+import dev.coracle.testkit.Fault;
+import dev.coracle.testkit.Invariant;
+import dev.coracle.testkit.SeedReport;
+import dev.coracle.testkit.history.Counter;
+import dev.coracle.testkit.internal.application.Releases;
+import dev.coracle.testkit.internal.base.Plan;
+import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.cluster.Cluster;
+import dev.coracle.testkit.internal.cluster.Operator;
+import dev.coracle.testkit.internal.cluster.RemoteClient;
+import dev.coracle.testkit.internal.cluster.StoreCluster;
+import dev.coracle.testkit.internal.cluster.StoreProcesses;
+import dev.coracle.testkit.internal.nemesis.AvailabilityCheck;
+import dev.coracle.testkit.internal.nemesis.ExtraClients;
+import dev.coracle.testkit.internal.nemesis.HolderFaults;
+import dev.coracle.testkit.internal.nemesis.MemberFaults;
+import dev.coracle.testkit.internal.nemesis.Nemesis;
+import dev.coracle.testkit.internal.nemesis.OtherClusters;
+import dev.coracle.testkit.internal.store.MapModel;
+import dev.coracle.testkit.internal.store.UserContext;
+import dev.coracle.testkit.internal.store.Users;
+import dev.coracle.testkit.internal.world.Processes;
+import java.time.Duration;
+import java.util.BitSet;
+import java.util.EnumMap;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import java.util.function.Supplier;
+
+/**
+ * The world of a seed in which {@link Users} use a store. After the faults, everything that they have left behind must
+ * disappear. Some clusters are then replaced by an older state, once or twice, while the users go on.
+ */
+public final class StoreRun implements SeedRun {
+    /** Covers the elections since a cluster began, each of which counts as a millisecond. */
+    private static final long CALENDAR_MARGIN_MILLIS = 1_000;
+
+    private static final Duration FAULTY_TIME = Duration.ofSeconds(3);
+
+    /** From about as long as an election takes to longer than most faults last. */
+    private static final List<Duration> TTLS =
+            List.of(Duration.ofMillis(250), Duration.ofMillis(400), Duration.ofMillis(800));
+
+    /** What the leader may need beyond the TTLs to end a lease: its timer's tick, and a commit. */
+    private static final Duration EXPIRY_SLACK = Duration.ofMillis(300);
+
+    /** A store's members run no code of an application. */
+    private static final Set<Fault> APPLICATION_FAULTS =
+            EnumSet.of(Fault.APPLICATION_THROWS, Fault.THROWING_COMMAND, Fault.MIXED_VERSIONS);
+
+    private final long seed;
+    private final Plan plan;
+    private final SplittableRandom random;
+    private final Duration ttl;
+    private final Cluster<?, ?> cluster;
+    private final Processes processes;
+    private final Users users;
+    private final StoreProcesses storeProcesses;
+    private final RunSteps steps;
+    private final Operator operator;
+    private final Nemesis nemesis;
+    private final HolderFaults holderFaults;
+    private Set<String> callsDuringFaults = Set.of();
+    private int operations;
+
+    /** The latest time at which a cluster was founded or restored, by the calendar of its first host. */
+    private long beginningMillis;
+
+    public StoreRun(long seed, Options options) {
+        this.seed = seed;
+        plan = options.plan();
+        random = new SplittableRandom(seed);
+        ttl = TTLS.get(random.nextInt(TTLS.size()));
+        int count = options.hosts() > 0 ? options.hosts() : random.nextInt(4) == 0 ? 5 : 3;
+        int snapshotEntries = 30 + random.nextInt(200);
+        int heartbeatTicks = 2 + random.nextInt(2);
+        int catchUpEntries = random.nextInt(50);
+        // In these worlds clocks jump, and users delete the keys of each other's holds.
+        boolean breaksLeases = random.nextInt(4) == 0;
+        processes = new Processes(random.nextLong());
+        StoreCluster stores = new StoreCluster(
+                processes,
+                ttl,
+                builder -> builder.snapshotEntries(snapshotEntries)
+                        .heartbeatTicks(heartbeatTicks)
+                        .catchUpEntries(catchUpEntries)
+                        .segmentBytes(32_768));
+        cluster = stores.cluster();
+        Consumer<String> diary = options.diary();
+        if (diary != null) {
+            processes.setDiary(diary);
+        }
+        users = new Users(
+                new ClusterContext(), random.split(), new Users.Rules(ttl, Timing.REQUEST_TIMEOUT, breaksLeases));
+        cluster.machineChecker()
+                .setAfterApply(
+                        (command, machine) -> users.onApplied((Request) command, ((StoreMachine) machine).state()));
+        storeProcesses = new StoreProcesses(stores, 2 + random.nextInt(2), users::add);
+        steps = new RunSteps(cluster, count, random);
+        operator = steps.operator();
+
+        Set<Fault> faults = EnumSet.noneOf(Fault.class);
+        faults.addAll(options.faults());
+        faults.removeAll(APPLICATION_FAULTS);
+        beginningMillis = processes.host(0).clock().timeMillis();
+        RemoteClient<ClusterClient> console = steps.openConsole();
+        OtherClusters others = new OtherClusters(cluster, ClusterKind.STORE, () -> {
+            storeProcesses.killUnanswered();
+            console.discardIfUnanswered();
+        });
+        nemesis = new Nemesis(
+                cluster,
+                random.split(),
+                operator,
+                faults,
+                plan,
+                new MemberClients(),
+                this::write,
+                new MemberFaults(cluster, operator, console),
+                others,
+                new Releases(processes::violated),
+                breaksLeases);
+        holderFaults = new HolderFaults(cluster, storeProcesses, faults, ttl, breaksLeases);
+    }
+
+    @Override
+    public SeedReport run() {
+        runFaults();
+        settle();
+        int losses = random.nextInt(4) == 0 ? 1 + random.nextInt(2) : 0;
+        for (int i = 0; i < losses; i++) {
+            loseCluster();
+            settle();
+        }
+        RunSteps.requireLinearizable(new MapModel(), users.mapHistory());
+        users.counterHistories().forEach(history -> RunSteps.requireLinearizable(new Counter(), history));
+        Map<Fault, Integer> done = new EnumMap<>(holderFaults.done());
+        nemesis.done().forEach((fault, times) -> done.merge(fault, times, Integer::sum));
+        return steps.report(seed, done, users.histories());
+    }
+
+    private void runFaults() {
+        RunSteps.require(
+                Invariant.RECOVERY,
+                processes.runUntil(users::hasBegun, Timing.RECOVERY_LIMIT),
+                "the store does not start");
+        users.resume();
+        nemesis.begin();
+        Duration end = processes.time().plus(FAULTY_TIME);
+        while (processes.time().compareTo(end) < 0 || nemesis.isInTrial()) {
+            storeProcesses.replaceConnected(operator.members());
+            processes.run(Duration.ofNanos(random.nextLong(ttl.toNanos())));
+            SplittableRandom chance = random.split();
+            if (isPlanned() && !nemesis.isInTrial()) {
+                holderFaults.inject(chance);
+            }
+        }
+        callsDuringFaults = cluster.calls().made();
+        nemesis.endFaults();
+    }
+
+    private boolean isPlanned() {
+        return plan.hasOperation(operations++);
+    }
+
+    /** Stops the users and kills one more holder. The cluster must recover, and nothing may be left over. */
+    private void settle() {
+        users.finish();
+        steps.recover(processes.time().plus(Timing.RECOVERY_LIMIT).toNanos());
+        if (nemesis.done().containsKey(Fault.EMPTY_DISK)) {
+            // An emptied first member whose list has changed belongs to another cluster, to which these may be bound.
+            storeProcesses.killUnanswered();
+        }
+        storeProcesses.connected().stream().limit(1).forEach(storeProcesses::kill);
+        requireDeadHoldersGone();
+        awaitNone(Invariant.LOCKS_BECOME_FREE, "keys stay in the queues of locks", users::abandonedKeys);
+        awaitNone(Invariant.EVERY_REQUEST_ENDS, "calls do not end", cluster.calls()::pending);
+        awaitNone(Invariant.LOCKS_BECOME_FREE, "the last calls have left keys behind", users::abandonedKeys);
+        awaitNone(Invariant.KEYS_EXPIRE, "keys outlive their time", users::expiringKeys);
+        awaitNone(Invariant.WATCHES_COMPLETE, "watches do not catch up", users::laggingWatches);
+        steps.recover(processes.time().plus(Timing.RECOVERY_LIMIT).toNanos());
+        steps.compareStates();
+    }
+
+    /** A lease lasts a TTL, and a new leader waits as long. The time counts anew if the leader or a member changes. */
+    private void requireDeadHoldersGone() {
+        Duration limit = ttl.multipliedBy(2).plus(EXPIRY_SLACK);
+        List<String> keys = users.keysOfDeadHolders();
+        Duration end = processes.time().plus(Timing.RECOVERY_LIMIT);
+        while (users.keysOfDeadHolders().stream().anyMatch(keys::contains)) {
+            int leader = cluster.leader();
+            int elections = cluster.elections();
+            boolean steady = operator.isHealthy();
+            Duration until = processes.time().plus(limit);
+            while (processes.time().compareTo(until) < 0
+                    && users.keysOfDeadHolders().stream().anyMatch(keys::contains)) {
+                processes.run(limit.dividedBy(16));
+            }
+            steady &= leader == cluster.leader() && elections == cluster.elections();
+            List<String> left =
+                    users.keysOfDeadHolders().stream().filter(keys::contains).toList();
+            RunSteps.require(
+                    Invariant.LOCKS_BECOME_FREE,
+                    left.isEmpty() || (!steady && processes.time().compareTo(end) < 0),
+                    "after " + limit + " under one leader, dead holders still have " + left);
+            steps.recover(end.toNanos());
+        }
+    }
+
+    private void awaitNone(Invariant invariant, String otherwise, Supplier<List<String>> leftOver) {
+        Duration end = processes.time().plus(Timing.RECOVERY_LIMIT);
+        while (!leftOver.get().isEmpty()) {
+            RunSteps.require(invariant, processes.time().compareTo(end) < 0, otherwise + ": " + leftOver.get());
+            steps.recover(end.plus(Timing.RECOVERY_LIMIT).toNanos());
+            killNonMembers();
+            processes.run(RunSteps.STEP);
+        }
+    }
+
+    /** Ends the processes that will never hear of the cluster again, such as a member that was removed without its knowledge. */
+    private void killNonMembers() {
+        for (int host = 0; host < processes.hosts(); host++) {
+            if (cluster.member(host) != null && !operator.isMember(host)) {
+                processes.kill(host);
+            }
+        }
+        storeProcesses.replaceConnected(operator.members());
+    }
+
+    /** Loses the cluster with its last writes. The old holders go on for a while beside those of the new cluster. */
+    private void loseCluster() {
+        int first = new FinalScenarios(cluster, operator, random.split()).replaceByOlderState(() -> {
+            users.resume();
+            storeProcesses.replaceConnected(operator.members());
+            processes.run(Duration.ofMillis(400));
+        });
+        long calendarMillis = processes.host(first).clock().timeMillis();
+        users.onNewCluster(calendarMillis);
+        RunSteps.require(
+                Invariant.RECOVERY,
+                processes.runUntil(users::hasBegun, Timing.RECOVERY_LIMIT),
+                "the new store does not start");
+        processes.run(ttl);
+        if (calendarMillis < beginningMillis + CALENDAR_MARGIN_MILLIS) {
+            // To its clients, the new cluster looks older than theirs.
+            storeProcesses.connected().forEach(storeProcesses::kill);
+        }
+        beginningMillis = Math.max(beginningMillis, calendarMillis);
+        storeProcesses.replaceConnected(operator.members());
+        processes.run(ttl.multipliedBy(2));
+    }
+
+    /** A write for the trials of {@link AvailabilityCheck}. It reports an index that was committed before, since it learns none. */
+    private void write(int host, LongConsumer done) {
+        NodeView leader = operator.leader();
+        long committed = leader == null ? 0 : leader.commit();
+        storeProcesses.onMember(host, member -> users.writeNothing(member, () -> done.accept(committed)));
+    }
+
+    @Override
+    public BitSet injectedNumbers() {
+        return nemesis.injectedNumbers();
+    }
+
+    @Override
+    public int operations() {
+        return operations;
+    }
+
+    @Override
+    public Set<String> callsDuringFaults() {
+        return callsDuringFaults;
+    }
+
+    @Override
+    public void close() {
+        cluster.close();
+    }
+
+    private final class MemberClients implements ExtraClients {
+        @Override
+        public void ask(int host, int times, SplittableRandom chance) {
+            storeProcesses.onMember(host, member -> users.writeMany(member, times));
+        }
+
+        @Override
+        public void readAll(int host) {
+            storeProcesses.onMember(host, users::readCounter);
+        }
+    }
+
+    private final class ClusterContext implements UserContext {
+        @Override
+        public long nowNanos() {
+            return processes.time().toNanos();
+        }
+
+        @Override
+        public boolean admitsOperation() {
+            return isPlanned();
+        }
+
+        @Override
+        public void note(String text) {
+            processes.note(text);
+        }
+
+        @Override
+        public void violated(Invariant invariant, String text) {
+            processes.violated(invariant, text);
+        }
+    }
+}

@@ -1,0 +1,157 @@
+package dev.coracle.testkit.internal.store;
+
+import com.google.protobuf.ByteString;
+import dev.coracle.store.Keys;
+import dev.coracle.store.Lease;
+import dev.coracle.store.Op;
+import dev.coracle.store.Result;
+import dev.coracle.store.Span;
+import dev.coracle.store.StoreLimits;
+import dev.coracle.store.StoreMap;
+import dev.coracle.store.StoreStatus;
+import dev.coracle.testkit.Invariant;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+
+/** What users do with leases, entries that expire, and the store as a whole. */
+final class KeyOperations {
+    private static final String EXPIRING = "expiring";
+
+    /** The keys that have a TTL or a lease of their own. */
+    static final Span EXPIRING_SPAN = Span.prefix("map:" + EXPIRING + "/");
+
+    /** About 100 events: the store soon compacts by itself, but the {@link Journal} still finds all revisions of one command. */
+    private static final long MIN_HISTORY_BYTES = 65_536;
+
+    private final UserContext context;
+    private final Users.Rules rules;
+
+    /** The time before which each key must not expire. */
+    private final Map<ByteString, Long> earliestNanos = new HashMap<>();
+
+    private int names;
+
+    KeyOperations(UserContext context, Users.Rules rules) {
+        this.context = context;
+        this.rules = rules;
+    }
+
+    List<User.Operation> all() {
+        return List.of(this::putExpiring, this::useLease, this::readPast, this::administer);
+    }
+
+    private void putExpiring(User user, SplittableRandom random) throws InterruptedException {
+        StoreMap<String> map = MapOperations.mapOf(user, EXPIRING);
+        String name = "entry " + ++names;
+        Duration ttl = anyTtl(random);
+        keepUntil(keyOf(name), context.nowNanos(), ttl);
+        if (random.nextBoolean()) {
+            user.request("StoreMap.put/3", () -> {
+                map.put(name, "", ttl);
+                return true;
+            });
+        } else if (!user.request("StoreMap.putIfAbsent/3", () -> map.putIfAbsent(name, "", ttl))) {
+            context.violated(
+                    Invariant.LINEARIZABILITY, user + " is told that the new key \"" + name + "\" has a value");
+        }
+    }
+
+    private void useLease(User user, SplittableRandom random) throws InterruptedException {
+        Keys keys = user.keys();
+        ByteString key = keyOf("leased " + ++names);
+        Duration ttl = anyTtl(random);
+        keepUntil(key, context.nowNanos(), ttl);
+        long id = user.join("Keys.grant/1", keys.grant(ttl)).id();
+        user.join("Keys.put/1", keys.put(Op.put(key, ByteString.EMPTY).withLease(id)));
+        switch (random.nextInt(3)) {
+            case 0 -> {
+                user.rest(ttl.dividedBy(2), random);
+                long sentNanos = context.nowNanos();
+                user.join("Keys.renew/1", keys.renew(id));
+                keepUntil(key, sentNanos, ttl);
+            }
+            case 1 -> {
+                Lease lease = user.join("Keys.lease/1", keys.lease(id));
+                if (!user.generation.isOver && !lease.keys().equals(List.of(key))) {
+                    context.violated(Invariant.LINEARIZABILITY, user + " does not find its key in " + lease);
+                }
+            }
+            default -> {
+                earliestNanos.remove(key);
+                user.join("Keys.revoke/1", keys.revoke(id));
+            }
+        }
+    }
+
+    private void keepUntil(ByteString key, long sentNanos, Duration ttl) {
+        earliestNanos.put(key, sentNanos + Users.Rules.shortestNanos(ttl));
+    }
+
+    void onDeleted(ByteString key) {
+        Long earliest = earliestNanos.remove(key);
+        if (!rules.breaksLeases() && earliest != null && context.nowNanos() < earliest) {
+            context.violated(
+                    Invariant.KEYS_EXPIRE,
+                    key.toStringUtf8() + " has expired " + Duration.ofNanos(earliest - context.nowNanos()) + " early");
+        }
+    }
+
+    private void readPast(User user, SplittableRandom random) throws InterruptedException {
+        Journal.Entry past = anyRecent(user, random);
+        Result.Get read =
+                user.join("Keys.get/1", user.keys().get(Op.get(Span.all()).atRevision(past.revision())));
+        if (!user.generation.isOver
+                && !read.entries().equals(List.copyOf(past.keys().ascending(Span.all())))) {
+            context.violated(
+                    Invariant.LINEARIZABILITY, user + " has read other keys than revision " + past.revision() + " had");
+        }
+    }
+
+    private void administer(User user, SplittableRandom random) throws InterruptedException {
+        switch (random.nextInt(4)) {
+            case 0 ->
+                user.join(
+                        "Keys.compact/1",
+                        user.keys().compact(anyRecent(user, random).revision()));
+            case 1 -> checkStatus(user);
+            default -> {
+                long historyBytes = MIN_HISTORY_BYTES << random.nextInt(2);
+                if (random.nextInt(8) == 0) {
+                    setLimits(user, new StoreLimits(0, historyBytes));
+                    user.rest(rules.ttl(), random);
+                }
+                setLimits(user, new StoreLimits(StoreLimits.DEFAULTS.liveBytes(), historyBytes));
+            }
+        }
+    }
+
+    private void checkStatus(User user) throws InterruptedException {
+        long known = user.journal.at(user.journal.newest()).revision();
+        StoreStatus status = user.request("Store.status/0", user.store::status);
+        if (!user.generation.isOver && status.revision() < known) {
+            context.violated(Invariant.LINEARIZABILITY, user + " is told " + status + " after revision " + known);
+        }
+    }
+
+    private static void setLimits(User user, StoreLimits limits) throws InterruptedException {
+        user.request("Store.setLimits/1", () -> {
+            user.store.setLimits(limits);
+            return true;
+        });
+    }
+
+    private static Journal.Entry anyRecent(User user, SplittableRandom random) {
+        return user.journal.at(user.journal.recent(random.nextInt(10)));
+    }
+
+    private Duration anyTtl(SplittableRandom random) {
+        return Duration.ofMillis(1 + random.nextLong(rules.ttl().toMillis()));
+    }
+
+    private static ByteString keyOf(String name) {
+        return EXPIRING_SPAN.key().concat(ByteString.copyFromUtf8(name));
+    }
+}

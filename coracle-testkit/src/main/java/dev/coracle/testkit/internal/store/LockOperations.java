@@ -1,0 +1,349 @@
+package dev.coracle.testkit.internal.store;
+
+import dev.coracle.store.Election;
+import dev.coracle.store.FencedLock;
+import dev.coracle.store.Hold;
+import dev.coracle.store.HoldLostException;
+import dev.coracle.store.KeyValue;
+import dev.coracle.store.Op;
+import dev.coracle.store.Result;
+import dev.coracle.store.Span;
+import dev.coracle.testkit.Invariant;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+
+/** What users do with locks and elections. */
+final class LockOperations {
+    /** The names of all locks and elections begin with this. */
+    static final String PREFIX = "lock-";
+
+    static final String ELECTION = PREFIX + "election";
+    static final Span ELECTION_SPAN = Span.prefix(ELECTION + "/");
+
+    private static final List<String> LOCKS = List.of(PREFIX + "a", PREFIX + "b");
+
+    /** How long a bounded attempt waits for the cluster's first answer, however short its timeout is. */
+    private static final Duration FIRST_ANSWER = Duration.ofSeconds(2);
+
+    private static final Duration SHORT_WORK = Duration.ofMillis(20);
+
+    private final UserContext context;
+    private final Holds holds;
+    private final Users.Rules rules;
+    private final BooleanSupplier finishing;
+
+    /** The hold that each process keeps. */
+    private final Map<UserProcess, Holds.AcquiredHold> kept = new HashMap<>();
+
+    private int values;
+
+    LockOperations(UserContext context, Holds holds, Users.Rules rules, BooleanSupplier finishing) {
+        this.context = context;
+        this.holds = holds;
+        this.rules = rules;
+        this.finishing = finishing;
+    }
+
+    List<User.Operation> all() {
+        List<User.Operation> all = new ArrayList<>(List.of(
+                this::acquire,
+                this::tryAcquire,
+                this::acquireUntilInterrupted,
+                this::lock,
+                this::keep,
+                this::keep,
+                this::campaign,
+                this::runWhileLeader,
+                this::askLeader));
+        if (rules.breaksLeases()) {
+            all.add(this::evict);
+        }
+        return all;
+    }
+
+    // ---- getting a hold
+
+    private void acquire(User user, SplittableRandom random) throws InterruptedException {
+        String name = anyLock(random);
+        use(
+                user,
+                name,
+                random,
+                () -> Optional.of(user.call("FencedLock.acquire/0", User.UNLIMITED, lockOf(user, name)::acquire)));
+    }
+
+    private void tryAcquire(User user, SplittableRandom random) throws InterruptedException {
+        String name = anyLock(random);
+        Duration timeout = anyTimeout(random);
+        use(
+                user,
+                name,
+                random,
+                () -> user.call(
+                        "FencedLock.tryAcquire/1",
+                        FIRST_ANSWER,
+                        () -> lockOf(user, name).tryAcquire(timeout)));
+    }
+
+    private void acquireUntilInterrupted(User user, SplittableRandom random) throws InterruptedException {
+        String name = anyLock(random);
+        Duration delay = Duration.ofNanos(
+                random.nextLong(random.nextBoolean() ? 3_000_000 : rules.ttl().toNanos()));
+        Thread thread = Thread.currentThread();
+        CompletableFuture<Boolean> interrupts = new CompletableFuture<>();
+        user.process.after(delay, () -> {
+            if (interrupts.complete(true)) {
+                thread.interrupt();
+            }
+        });
+        use(user, name, random, () -> {
+            try {
+                return Optional.of(user.call("FencedLock.acquire/0", delay, lockOf(user, name)::acquire));
+            } catch (InterruptedException expected) {
+                return Optional.empty();
+            } finally {
+                interrupts.complete(false);
+                Thread.interrupted();
+            }
+        });
+    }
+
+    private void campaign(User user, SplittableRandom random) throws InterruptedException {
+        Election election = electionOf(user);
+        String value = "candidate " + ++values;
+        Duration timeout = anyTimeout(random);
+        use(
+                user,
+                ELECTION,
+                random,
+                () -> random.nextBoolean()
+                        ? Optional.of(user.call("Election.campaign/1", User.UNLIMITED, () -> election.campaign(value)))
+                        : user.call(
+                                "Election.tryCampaign/2", FIRST_ANSWER, () -> election.tryCampaign(value, timeout)));
+    }
+
+    /** Takes a lock of the process's own and keeps it. Its lease then lives on, with any key that is forgotten on it. */
+    private void keep(User user, SplittableRandom random) throws InterruptedException {
+        Holds.AcquiredHold old = kept.get(user.process);
+        if (old == null || !old.isValid()) {
+            String name = PREFIX + "own-" + ++values;
+            take(
+                            user,
+                            name,
+                            () -> user.call(
+                                    "FencedLock.tryAcquire/1",
+                                    FIRST_ANSWER,
+                                    () -> lockOf(user, name).tryAcquire(Duration.ZERO)))
+                    .ifPresent(held -> kept.put(user.process, held));
+        }
+    }
+
+    /** Uses the methods of {@code Lock}, and enters twice. */
+    private void lock(User user, SplittableRandom random) throws InterruptedException {
+        String name = anyLock(random);
+        FencedLock lock = lockOf(user, name);
+        Optional<Holds.AcquiredHold> held = take(user, name, () -> {
+            boolean locked = enter(user, lock, random);
+            Optional<Hold> current = user.local("FencedLock.currentHold/0", lock.currentHold());
+            require(
+                    locked == current.isPresent(),
+                    user + " is told " + locked + " by " + lock + ", and has " + current);
+            return current;
+        });
+        if (held.isEmpty()) {
+            return;
+        }
+        try {
+            if (held.get().isValid()) {
+                require(enter(user, lock, random), user + " cannot enter " + lock + " again");
+                lock.unlock();
+            }
+            work(held.get(), random);
+        } finally {
+            release(held.get(), "FencedLock.unlock/0", lock::unlock);
+        }
+    }
+
+    private boolean enter(User user, FencedLock lock, SplittableRandom random) throws InterruptedException {
+        long timeoutNanos = anyTimeout(random).toNanos();
+        return switch (random.nextInt(4)) {
+            case 0 -> user.call("FencedLock.tryLock/0", FIRST_ANSWER, lock::tryLock);
+            case 1 ->
+                user.call("FencedLock.tryLock/2", FIRST_ANSWER, () -> lock.tryLock(timeoutNanos, TimeUnit.NANOSECONDS));
+            case 2 ->
+                user.call("FencedLock.lock/0", User.UNLIMITED, () -> {
+                    lock.lock();
+                    return true;
+                });
+            default ->
+                user.call("FencedLock.lockInterruptibly/0", User.UNLIMITED, () -> {
+                    lock.lockInterruptibly();
+                    return true;
+                });
+        };
+    }
+
+    private void runWhileLeader(User user, SplittableRandom random) throws InterruptedException {
+        long floor = holds.floor(ELECTION);
+        Election.Task task = hold -> {
+            Holds.AcquiredHold held = register(user, ELECTION, hold, floor);
+            work(held, random);
+            if (!hold.isValid()) {
+                user.call("Hold.lost/0", rules.ttl(), () -> {
+                    // Only the interrupt ends this.
+                    user.process.await(new CompletableFuture<>());
+                    return true;
+                });
+            }
+        };
+        boolean withValue = random.nextBoolean();
+        user.call(withValue ? "Election.runWhileLeader/2" : "Election.runWhileLeader/1", User.UNLIMITED, () -> {
+            if (withValue) {
+                electionOf(user).runWhileLeader("candidate " + ++values, task);
+            } else {
+                electionOf(user).runWhileLeader(task);
+            }
+            return true;
+        });
+    }
+
+    private Optional<Holds.AcquiredHold> take(User user, String name, User.Call<Optional<Hold>> attempt)
+            throws InterruptedException {
+        long floor = holds.floor(name);
+        return attempt.make().map(hold -> register(user, name, hold, floor));
+    }
+
+    private Holds.AcquiredHold register(User user, String name, Hold hold, long floor) {
+        Holds.AcquiredHold held = new Holds.AcquiredHold(user, name, hold, floor);
+        user.process.onAnswer();
+        holds.onAcquired(held);
+        return held;
+    }
+
+    // ---- using it
+
+    private void use(User user, String name, SplittableRandom random, User.Call<Optional<Hold>> attempt)
+            throws InterruptedException {
+        Optional<Holds.AcquiredHold> held = take(user, name, attempt);
+        if (held.isPresent()) {
+            try {
+                work(held.get(), random);
+            } finally {
+                release(held.get(), "Hold.close/0", held.get().hold()::close);
+            }
+        }
+    }
+
+    /** Writes to the resource and to the store, as a thread does that has paused after it found its hold valid. */
+    private void work(Holds.AcquiredHold held, SplittableRandom random) throws InterruptedException {
+        User user = held.user();
+        boolean wasValid = user.local("Hold.isValid/0", held.hold().isValid());
+        user.rest(
+                random.nextInt(8) == 0 && !finishing.getAsBoolean()
+                        ? rules.ttl().multipliedBy(2)
+                        : SHORT_WORK,
+                random);
+        require(wasValid || !held.isValid(), held + " has become valid again");
+        holds.write(held);
+        if (random.nextBoolean()) {
+            writeGuarded(held);
+        }
+    }
+
+    private void writeGuarded(Holds.AcquiredHold held) throws InterruptedException {
+        User user = held.user();
+        long token = user.local("Hold.token/0", held.hold().token());
+        Op.Txn txn = Op.when(user.local("Hold.guard/0", held.hold().guard()))
+                .then(Op.put("guarded/" + held.lock(), Long.toString(token)).withPrevious());
+        Result.Txn result = user.join("Keys.txn/1", user.keys().txn(txn));
+        KeyValue previous = result.succeeded() ? ((Result.Put) result.results().get(0)).previous() : null;
+        if (previous != null && Long.parseLong(previous.value().toStringUtf8()) > token) {
+            context.violated(
+                    Invariant.TOKENS_RISE,
+                    "the guard of " + held + " passes after that of token "
+                            + previous.value().toStringUtf8());
+        }
+    }
+
+    private void release(Holds.AcquiredHold held, String call, Runnable release) throws InterruptedException {
+        User user = held.user();
+        if (user.process.hasEnded()) {
+            return;
+        }
+        boolean valid = held.isValid();
+        if (!valid) {
+            user.process.expectEnd("Hold.lost/0", rules.ttl(), held.hold().lost());
+        }
+        boolean threw = user.call(call, rules.requestTimeout(), () -> {
+            try {
+                release.run();
+                return false;
+            } catch (HoldLostException e) {
+                return true;
+            }
+        });
+        require(
+                threw != valid,
+                call + (threw ? " throws for the valid " : " does not throw for the lost ") + held.hold());
+        require(!held.isValid(), held + " is valid after " + call);
+    }
+
+    // ---- from outside
+
+    private void askLeader(User user, SplittableRandom random) throws InterruptedException {
+        Journal journal = user.journal;
+        int from = journal.newest();
+        Optional<String> leader = user.request("Election.leader/0", electionOf(user)::leader);
+        if (journal.where(from, keys -> Journal.leader(keys, ELECTION_SPAN).equals(leader))
+                .findAny()
+                .isEmpty()) {
+            context.violated(
+                    Invariant.LINEARIZABILITY,
+                    user + " is told of the leader " + leader + ", who did not lead during the call");
+        }
+    }
+
+    /** Takes a lock from its holder, as an operator may. */
+    private void evict(User user, SplittableRandom random) throws InterruptedException {
+        Optional<KeyValue> holder = Journal.first(user.journal.keys(), Span.prefix(anyLock(random) + "/"));
+        if (holder.isPresent() && random.nextBoolean()) {
+            user.join(
+                    "Keys.delete/1",
+                    user.keys().delete(Op.delete(Span.of(holder.get().key()))));
+        } else if (holder.isPresent()) {
+            user.join("Keys.revoke/1", user.keys().revoke(holder.get().lease()));
+        }
+    }
+
+    private static String anyLock(SplittableRandom random) {
+        return LOCKS.get(random.nextInt(LOCKS.size()));
+    }
+
+    private Duration anyTimeout(SplittableRandom random) {
+        return random.nextInt(4) == 0
+                ? Duration.ZERO
+                : Duration.ofNanos(random.nextLong(rules.ttl().toNanos()));
+    }
+
+    private static FencedLock lockOf(User user, String name) {
+        return user.local("Store.lock/1", user.store.lock(name));
+    }
+
+    static Election electionOf(User user) {
+        return user.local("Store.election/1", user.store.election(ELECTION));
+    }
+
+    private void require(boolean holds, String otherwise) {
+        if (!holds) {
+            context.violated(Invariant.STORE_CONTRACT, otherwise);
+        }
+    }
+}

@@ -1,0 +1,953 @@
+package dev.coracle.testkit.internal.world;
+
+import dev.coracle.Caller;
+import dev.coracle.Network;
+import dev.coracle.World;
+import dev.coracle.codec.Codec;
+import dev.coracle.codec.CodecException;
+import dev.coracle.codec.Dialect;
+import dev.coracle.node.SnapshotStore;
+import dev.coracle.node.StorageException;
+import dev.coracle.node.Transport;
+import dev.coracle.raft.Message;
+import dev.coracle.testkit.internal.base.BugError;
+import dev.coracle.testkit.internal.base.EventQueue;
+import dev.coracle.transport.grpc.CallException;
+import dev.coracle.transport.grpc.CallHandler;
+import dev.coracle.transport.grpc.Connection;
+import dev.coracle.transport.grpc.Handshake;
+import dev.coracle.transport.grpc.RaftServiceHandler;
+import dev.coracle.transport.grpc.RefusalCode;
+import dev.coracle.transport.grpc.Verdict;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The network between simulated hosts. Messages travel as their bytes, a frame a flush, after the handshake of our own
+ * streams; frames are lost, late, doubled, out of order, old or damaged as {@link Conditions} say, and links can be cut
+ * one way. Snapshots travel in pieces from one store to the other, requests as they do in production.
+ */
+public final class SimulatedNetwork {
+    /** How the network is. Parts of a thousand; times in nanoseconds. */
+    public static final class Conditions {
+        public int lost;
+        public int doubled;
+        public int replayed;
+        public int damaged;
+        public int slow;
+        public long maxDelayNanos = 500_000;
+        long slowNanos = 50_000_000;
+    }
+
+    /** Hears of what happens on the network. */
+    public interface Observer {
+        /** A message leaves a member. */
+        default void onSend(Message message) {}
+
+        /** Sending a snapshot ended. */
+        default void onSnapshot(Message.InstallSnapshot message, boolean failed) {}
+    }
+
+    private static final long MIN_DELAY_NANOS = 30_000;
+    private static final int MAX_OFFERS = 200;
+    private static final long RETRY_NANOS = 1_000_000;
+
+    /** How often a stream is opened anew, as if the one before had broken. */
+    private static final long STREAM_NANOS = 2_000_000_000;
+
+    private static final int CHUNK_BYTES = 4_096;
+    private static final long CONNECT_NANOS = 2_000_000_000L;
+    private static final int REMEMBERED_FRAMES = 64;
+    private static final Connection CONNECTION = new Connection(null, null);
+
+    /** What there is to know of one direction between two addresses. */
+    private static final class Link {
+        private final String to;
+
+        /** The last frames, which may be heard again. */
+        private final ArrayDeque<Frame> sent = new ArrayDeque<>();
+
+        private boolean cut;
+
+        /** By how much it is slower at most. */
+        private long slowNanos;
+
+        /** What was sent until then is lost. */
+        private long resetAtNanos = Long.MIN_VALUE;
+
+        Link(String to) {
+            this.to = to;
+        }
+    }
+
+    /** A request that has no answer yet. */
+    private record OpenCall(SimProcess caller, String address, CompletableFuture<byte[]> answer) {
+        boolean isBetween(String one, String other) {
+            String own = caller.host().address();
+            return (own.equals(one) && address.equals(other)) || (own.equals(other) && address.equals(one));
+        }
+    }
+
+    private final EventQueue events;
+    private final SplittableRandom random;
+    private final Codec<Message> codec = Dialect.NATIVE.codec().messages();
+    private final Map<String, Endpoint> endpoints = new HashMap<>();
+
+    /** By the address of the sender, and then by that of the receiver. */
+    private final Map<String, Map<String, Link>> links = new HashMap<>();
+
+    /** The links that have carried frames, in the order in which they began to. */
+    private final List<Link> used = new ArrayList<>();
+
+    private final Set<OpenCall> openCalls = new LinkedHashSet<>();
+    private Observer observer = new Observer() {};
+    private Conditions conditions = new Conditions();
+    private long trace = 0xcbf29ce484222325L;
+    private long lostFrames;
+
+    private record Frame(Endpoint from, long to, List<byte[]> messages) {}
+
+    SimulatedNetwork(EventQueue events, SplittableRandom random) {
+        this.events = events;
+        this.random = random;
+    }
+
+    public void setObserver(Observer newObserver) {
+        observer = newObserver;
+    }
+
+    public Conditions conditions() {
+        return conditions;
+    }
+
+    /** Makes the network as it was in the beginning; what is cut stays cut. */
+    public void recover() {
+        conditions = new Conditions();
+        forEachLink(link -> link.slowNanos = 0);
+    }
+
+    /** Ends what all links suffer alike. */
+    public void resetConditions() {
+        conditions = new Conditions();
+    }
+
+    /** Makes both directions between two addresses as they were in the beginning. */
+    public void heal(String one, String other) {
+        for (Link link : List.of(link(one, other), link(other, one))) {
+            link.cut = false;
+            link.slowNanos = 0;
+        }
+    }
+
+    /** Tells whether a node has opened a stream to the last member at an address, under that member's id. */
+    public boolean wasCalledByPeer(String address) {
+        Endpoint endpoint = endpoints.get(address);
+        return endpoint != null && endpoint.calledByPeer;
+    }
+
+    /** Lets one direction be slower, by up to so long; 0 ends it. */
+    public void slowDown(String from, String to, long nanos) {
+        link(from, to).slowNanos = nanos;
+    }
+
+    /** Resets all connections between two addresses: what is on its way is lost, and who waits for an answer hears of it. */
+    public void reset(String one, String other) {
+        link(one, other).resetAtNanos = events.nowNanos();
+        link(other, one).resetAtNanos = events.nowNanos();
+        breakCall(call -> call.isBetween(one, other));
+    }
+
+    /** The process at an address has ended, and its system says so to whoever waits for it. */
+    public void ended(String address) {
+        breakCall(call -> call.address.equals(address));
+        endpoints
+                .values()
+                .forEach(endpoint -> endpoint.peers.forEach((id, peer) -> {
+                    if (peer.equals(address)) {
+                        endpoint.disconnected(id);
+                        endpoint.connectionRefused(id);
+                    }
+                }));
+    }
+
+    /** Cuts one direction as a firewall that rejects does: connections are reset, and the sender's next one is refused. */
+    public void refuse(String from, String to) {
+        cut(from, to);
+        reset(from, to);
+        Endpoint sender = listening(from);
+        if (sender != null) {
+            sender.peers.forEach((id, peer) -> {
+                if (peer.equals(to)) {
+                    sender.connectionRefused(id);
+                }
+            });
+        }
+    }
+
+    private void breakCall(Predicate<OpenCall> which) {
+        for (OpenCall call : List.copyOf(openCalls)) {
+            if (which.test(call)) {
+                breakCall(call.caller, call.answer, call.address, delay());
+            }
+        }
+    }
+
+    /**
+     * Lets a host hear again what it was sent of late, each frame at some time within so long. What was late already when
+     * a link was cut still arrives.
+     */
+    public void replay(String address, long nanos) {
+        for (Link link : used) {
+            if (link.to.equals(address)) {
+                for (Frame frame : List.copyOf(link.sent)) {
+                    events.after(random.nextLong(nanos), () -> frame.from.arrive(frame, address, false));
+                }
+            }
+        }
+    }
+
+    private Link link(String from, String to) {
+        return links.computeIfAbsent(from, absent -> new HashMap<>()).computeIfAbsent(to, Link::new);
+    }
+
+    private void forEachLink(Consumer<Link> change) {
+        links.values().forEach(targets -> targets.values().forEach(change));
+    }
+
+    private static boolean wasReset(Link link, long sentAtNanos) {
+        return sentAtNanos <= link.resetAtNanos;
+    }
+
+    /** The identity of the data directory of whoever listens at an address; 0 if nobody does. */
+    public long incarnation(String address) {
+        Endpoint endpoint = listening(address);
+        return endpoint == null ? 0 : endpoint.binding.incarnation();
+    }
+
+    /** What answers raftify's requests at an address; null if nobody listens there. */
+    @Nullable
+    public RaftServiceHandler service(String address) {
+        Endpoint endpoint = listening(address);
+        return endpoint == null ? null : endpoint.binding.raftServiceHandler();
+    }
+
+    /** A number that depends on every message that arrived, and when. */
+    public long trace() {
+        return trace;
+    }
+
+    /** How many frames were lost, for whatever reason. */
+    public long lost() {
+        return lostFrames;
+    }
+
+    /** Cuts one direction between two addresses. */
+    public void cut(String from, String to) {
+        link(from, to).cut = true;
+    }
+
+    /** Mends one direction between two addresses. */
+    public void mend(String from, String to) {
+        link(from, to).cut = false;
+    }
+
+    /** Mends all that is cut. */
+    public void mend() {
+        forEachLink(link -> link.cut = false);
+    }
+
+    Network bind(SimProcess process, World.Binding binding) {
+        // Nothing answers a process that has ended, and its requests would keep the memory of its node for ever.
+        openCalls.removeIf(call -> call.caller.hasEnded());
+        if (binding.dialect() != Dialect.NATIVE) {
+            throw new IllegalArgumentException(
+                    "dialect: " + binding.dialect() + " cannot be simulated, only NATIVE can");
+        }
+        // A host that had lost its power resets the connections of its earlier processes.
+        breakCall(call -> call.address.equals(process.host().address()));
+        Endpoint endpoint = new Endpoint(process, binding);
+        endpoints.put(process.host().address(), endpoint);
+        return endpoint;
+    }
+
+    Caller caller(SimProcess process, String clusterKind) {
+        return new Caller() {
+            @Override
+            public CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout) {
+                return call(0, address, kind, request, timeout);
+            }
+
+            @Override
+            public CompletableFuture<byte[]> call(
+                    long clusterId, String address, int kind, byte[] request, Duration timeout) {
+                return SimulatedNetwork.this.call(process, clusterId, clusterKind, 0, address, kind, request, timeout);
+            }
+
+            @Override
+            public void close() {}
+        };
+    }
+
+    private @Nullable Endpoint listening(String address) {
+        Endpoint endpoint = endpoints.get(address);
+        return endpoint == null || endpoint.closed || endpoint.process.hasEnded() ? null : endpoint;
+    }
+
+    private boolean isCut(String from, String to) {
+        return link(from, to).cut;
+    }
+
+    private long delay(Link link) {
+        return link.slowNanos == 0 ? delay() : delay() + random.nextLong(link.slowNanos);
+    }
+
+    private long delay() {
+        long nanos = MIN_DELAY_NANOS + random.nextLong(Math.max(1, conditions.maxDelayNanos));
+        return happens(conditions.slow) ? nanos + random.nextLong(conditions.slowNanos) : nanos;
+    }
+
+    private boolean happens(int partsOfAThousand) {
+        return partsOfAThousand > 0 && random.nextInt(1000) < partsOfAThousand;
+    }
+
+    private void note(long value) {
+        trace = (trace ^ value) * 0x100000001b3L;
+    }
+
+    // ---- requests
+
+    private CompletableFuture<byte[]> call(
+            SimProcess caller,
+            long clusterId,
+            String clusterKind,
+            long from,
+            String address,
+            int kind,
+            byte[] request,
+            Duration timeout) {
+        CompletableFuture<byte[]> answer = new CompletableFuture<>();
+        String own = caller.host().address();
+        OpenCall open = new OpenCall(caller, address, answer);
+        openCalls.add(open);
+        var unused = answer.whenComplete((response, failure) -> openCalls.remove(open));
+        boolean[] sentOut = {true};
+        caller.after(
+                timeout.toNanos(),
+                () -> answer.completeExceptionally(
+                        new CallException(CallException.Kind.DEADLINE, sentOut[0], address + ": no answer in time")));
+        if (!caller.host().hasPower() || isCut(own, address) || happens(conditions.lost)) {
+            breakCall(caller, answer, address, CONNECT_NANOS);
+            return answer;
+        }
+        Link link = link(own, address);
+        long now = events.nowNanos();
+        events.after(delay(link), () -> {
+            if (wasReset(link, now)) {
+                return;
+            }
+            Endpoint target = listening(address);
+            if (target == null) {
+                sentOut[0] = false;
+                caller.after(
+                        delay(),
+                        () -> answer.completeExceptionally(new CallException(
+                                CallException.Kind.UNREACHABLE, false, address + ": connection refused")));
+                return;
+            }
+            if (clusterId != 0 && clusterId != target.binding.clusterId()) {
+                caller.arrives(
+                        delay(),
+                        () -> answer.completeExceptionally(CallException.otherCluster(address + ": another cluster")));
+                return;
+            }
+            Verdict ofKind = target.binding.admission().admitKind(clusterKind);
+            if (!ofKind.isAccepted()) {
+                caller.arrives(
+                        delay(),
+                        () -> answer.completeExceptionally(CallException.otherCluster(address + ": " + ofKind.text())));
+                return;
+            }
+            note(kind);
+            note(request.length);
+            target.process.arrives(0, () -> serve(target, caller, from, address, kind, request.clone(), answer));
+        });
+        return answer;
+    }
+
+    private void serve(
+            Endpoint target,
+            SimProcess caller,
+            long from,
+            String address,
+            int kind,
+            byte[] request,
+            CompletableFuture<byte[]> answer) {
+        CallHandler.Responder responder = new CallHandler.Responder() {
+            private boolean answered;
+
+            @Override
+            public void answer(byte[] response) {
+                respond(() -> answer.complete(response));
+            }
+
+            @Override
+            public void refuse(String text) {
+                respond(() -> answer.completeExceptionally(
+                        new CallException(CallException.Kind.REFUSED, false, address + ": " + text)));
+            }
+
+            @Override
+            public void unknown(String text) {
+                respond(() -> answer.completeExceptionally(
+                        new CallException(CallException.Kind.UNREACHABLE, true, address + ": " + text)));
+            }
+
+            private void respond(Runnable end) {
+                if (answered || !target.process.host().hasPower()) {
+                    return;
+                }
+                answered = true;
+                Link back = link(address, caller.host().address());
+                if (isCut(address, caller.host().address()) || happens(conditions.lost)) {
+                    breakCall(caller, answer, address, CONNECT_NANOS);
+                } else {
+                    caller.arrives(delay(back), end);
+                }
+            }
+        };
+        Verdict verdict = target.binding.admission().admitCall(from, kind, CONNECTION);
+        if (!verdict.isAccepted()) {
+            responder.refuse(verdict.text());
+            return;
+        }
+        target.process.onCall(kind);
+        try {
+            target.binding.callHandler().handle(from, kind, request, responder);
+        } catch (RuntimeException e) {
+            responder.unknown(String.valueOf(e.getMessage()));
+        } catch (BugError e) {
+            // As the real transport does with an Error on one of its threads.
+            target.binding.listener().failed(e);
+        }
+    }
+
+    private void breakCall(SimProcess caller, CompletableFuture<byte[]> answer, String address, long nanos) {
+        caller.after(
+                nanos,
+                () -> answer.completeExceptionally(
+                        new CallException(CallException.Kind.UNREACHABLE, true, address + ": the connection broke")));
+    }
+
+    // ---- messages
+
+    /** A member's place in the network: what it sends with, and where what is sent to it arrives. */
+    private final class Endpoint implements Network, Transport {
+        private final SimProcess process;
+        private final World.Binding binding;
+        private final Map<Long, String> peers = new HashMap<>();
+        private final Map<Long, List<byte[]>> outgoing = new HashMap<>();
+        private final List<Long> flushed = new ArrayList<>();
+        private final Set<Long> removed = new HashSet<>();
+        private final List<Transfer> incoming = new ArrayList<>();
+        private final Map<Long, RefusalCode> refusedBy = new HashMap<>();
+
+        /** Whether the listener was told last that a peer is connected, by its id. */
+        private final Map<Long, Boolean> connected = new HashMap<>();
+
+        private @Nullable Inbound inbound;
+        private String advertised = "";
+        private List<Long> starts = List.of();
+        private boolean calledByPeer;
+        private boolean closed;
+
+        Endpoint(SimProcess process, World.Binding binding) {
+            this.process = process;
+            this.binding = binding;
+        }
+
+        @Override
+        public Transport transport() {
+            return this;
+        }
+
+        @Override
+        public void advertise(String address) {
+            advertised = address;
+        }
+
+        @Override
+        public void tellStarts(List<Long> newStarts) {
+            starts = newStarts;
+        }
+
+        @Override
+        public String boundAddress() {
+            return process.host().address();
+        }
+
+        @Override
+        public CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout) {
+            return SimulatedNetwork.this.call(
+                    process,
+                    binding.clusterId(),
+                    binding.admission().clusterKind(),
+                    binding.id(),
+                    address,
+                    kind,
+                    request,
+                    timeout);
+        }
+
+        @Override
+        public void start(Inbound newInbound) {
+            inbound = newInbound;
+            if (process.host().hasPower()) {
+                process.host().reception().onNodeStarted(process.host().disk());
+            }
+        }
+
+        @Override
+        public void setPeer(long id, String address) {
+            removed.remove(id);
+            if (!address.equals(peers.put(id, address))) {
+                process.after(delay(), () -> openStream(id, address));
+            }
+        }
+
+        /** A member opens its streams before it has anything to send, and again when they broke: the peer hears of it. */
+        private void openStream(long id, String address) {
+            if (closed || !address.equals(peers.get(id))) {
+                return;
+            }
+            Endpoint target = listening(address);
+            if (target != null
+                    && target.inbound != null
+                    && !isCut(process.host().address(), address)) {
+                shakeHands(target, id);
+            } else {
+                disconnected(id);
+            }
+            process.after(STREAM_NANOS, () -> openStream(id, address));
+        }
+
+        @Override
+        public void removePeer(long id) {
+            peers.remove(id);
+            removed.add(id);
+        }
+
+        @Override
+        public void close() {
+            closed = true;
+        }
+
+        @Override
+        public void send(long group, Message message) {
+            if (closed || !process.host().hasPower()) {
+                return;
+            }
+            observer.onSend(message);
+            if (message instanceof Message.InstallSnapshot install) {
+                sendSnapshot(install);
+                return;
+            }
+            List<byte[]> frame = outgoing.computeIfAbsent(message.to(), absent -> new ArrayList<>());
+            if (frame.isEmpty()) {
+                flushed.add(message.to());
+            }
+            frame.add(codec.encode(message));
+        }
+
+        @Override
+        public void sendNote(long group, long to, byte[] note) {
+            String address = peers.get(to);
+            if (closed || address == null || !process.host().hasPower() || happens(conditions.lost)) {
+                return;
+            }
+            events.after(delay(), () -> {
+                Endpoint target = listening(address);
+                // Notes travel on the stream of the messages, whose opener may be refused.
+                if (target != null && !isCut(process.host().address(), address) && shakeHands(target, to)) {
+                    target.process.arrives(0, () -> {
+                        Inbound in = target.inbound;
+                        if (in != null && !target.closed) {
+                            in.offerNote(0, binding.id(), note.clone());
+                        }
+                    });
+                }
+            });
+        }
+
+        @Override
+        public void flush() {
+            for (long to : flushed) {
+                List<byte[]> messages = outgoing.remove(to);
+                String address = peers.get(to);
+                if (address == null || messages == null) {
+                    unreachable(to);
+                } else {
+                    transmit(new Frame(this, to, messages), address);
+                }
+            }
+            flushed.clear();
+        }
+
+        private void transmit(Frame frame, String address) {
+            long to = frame.to;
+            Link link = link(process.host().address(), address);
+            if (happens(conditions.lost)) {
+                lose(to);
+                return;
+            }
+            long now = events.nowNanos();
+            events.after(delay(link), () -> {
+                if (wasReset(link, now)) {
+                    lose(to);
+                } else {
+                    arrive(frame, address);
+                }
+            });
+            if (happens(conditions.doubled)) {
+                events.after(delay(link), () -> arrive(frame, address));
+            }
+            ArrayDeque<Frame> before = link.sent;
+            if (before.isEmpty()) {
+                used.add(link);
+            }
+            if (!before.isEmpty() && happens(conditions.replayed)) {
+                List<Frame> choice = List.copyOf(before);
+                Frame old = choice.get(random.nextInt(choice.size()));
+                events.after(delay(), () -> arrive(old, address));
+            }
+            before.addLast(frame);
+            if (before.size() > REMEMBERED_FRAMES) {
+                before.removeFirst();
+            }
+        }
+
+        private void arrive(Frame frame, String address) {
+            arrive(frame, address, isCut(process.host().address(), address));
+        }
+
+        private void arrive(Frame frame, String address, boolean cut) {
+            long to = frame.to;
+            Endpoint target = listening(address);
+            if (target == null || target.inbound == null || cut) {
+                lose(to);
+                return;
+            }
+            if (!shakeHands(target, to)) {
+                return;
+            }
+            List<Message> messages = new ArrayList<>();
+            boolean broken = happens(conditions.damaged);
+            try {
+                for (byte[] bytes : frame.messages) {
+                    messages.add(codec.decode(broken ? damaged(bytes) : bytes));
+                }
+            } catch (CodecException e) {
+                lose(to);
+                return;
+            }
+            if (broken) {
+                // What can still be read was damaged on a link that checks what it carries.
+                lose(to);
+                return;
+            }
+            note(events.nowNanos());
+            note(binding.id());
+            note(to);
+            messages.forEach(message -> note(message.type().ordinal() + 31 * message.index() + 97 * message.term()));
+            target.process.arrives(0, () -> target.offer(messages, 0));
+        }
+
+        private byte[] damaged(byte[] bytes) {
+            if (random.nextBoolean()) {
+                byte[] shorter = new byte[random.nextInt(bytes.length)];
+                System.arraycopy(bytes, 0, shorter, 0, shorter.length);
+                return shorter;
+            }
+            byte[] garbage = bytes.clone();
+            garbage[random.nextInt(garbage.length)] = (byte) random.nextInt(256);
+            return garbage;
+        }
+
+        /** What an end of a stream asks of the other when it begins; here before each frame, as if it broke each time. */
+        private boolean shakeHands(Endpoint target, long to) {
+            Handshake handshake = new Handshake(
+                    Handshake.VERSION,
+                    binding.clusterId(),
+                    0,
+                    binding.id(),
+                    binding.incarnation(),
+                    to,
+                    advertised,
+                    // What is still under way from an earlier run is on a stream that was let in then.
+                    process.hasEnded() ? List.of() : starts,
+                    binding.admission().clusterName(),
+                    binding.admission().clusterKind());
+            Verdict verdict = target.examine(handshake);
+            if (verdict.isAccepted()) {
+                verdict = binding.admission().admitReceiver(target.binding.id(), target.binding.incarnation());
+            }
+            if (verdict.isAccepted()) {
+                refusedBy.remove(to);
+                if (!Boolean.TRUE.equals(connected.put(to, true))) {
+                    binding.listener().connected(to, target.binding.incarnation());
+                }
+                return true;
+            }
+            if (refusedBy.put(to, verdict.code()) != verdict.code()) {
+                Verdict refusal = verdict;
+                process.after(delay(), () -> binding.listener().refused(to, refusal.code(), refusal.text()));
+            }
+            lose(to);
+            return false;
+        }
+
+        private Verdict examine(Handshake handshake) {
+            calledByPeer |= handshake.receiver() == binding.id() && handshake.node() != binding.id();
+            if (handshake.clusterId() != binding.clusterId()) {
+                if (handshake.receiver() == binding.id()) {
+                    binding.listener().mistaken(handshake);
+                } else {
+                    binding.listener().misaddressed(handshake);
+                }
+                return Verdict.refused(RefusalCode.CLUSTER, "another cluster");
+            }
+            Verdict ofKind = binding.admission().admitKind(handshake.clusterKind());
+            if (!ofKind.isAccepted()) {
+                return ofKind;
+            }
+            if (removed.contains(handshake.node())) {
+                return Verdict.refused(RefusalCode.REMOVED, "it was removed from the cluster");
+            }
+            if (handshake.receiver() != binding.id()) {
+                return Verdict.refused(RefusalCode.RECEIVER, "another node is meant");
+            }
+            if (handshake.node() == binding.id()) {
+                return Verdict.refused(RefusalCode.INCARNATION, "another node has the id of this one");
+            }
+            return binding.admission().admit(handshake, CONNECTION);
+        }
+
+        private void offer(List<Message> messages, int offers) {
+            Inbound in = inbound;
+            if (in == null || closed) {
+                return;
+            }
+            int taken = in.offer(0, messages);
+            if (taken < messages.size() && offers < MAX_OFFERS) {
+                // The node is full: the stream holds what it has, and its sender.
+                List<Message> rest = List.copyOf(messages.subList(taken, messages.size()));
+                process.after(RETRY_NANOS, () -> offer(rest, offers + 1));
+            }
+        }
+
+        private void lose(long to) {
+            lostFrames++;
+            // Most losses are noticed when the stream breaks, many not.
+            if (random.nextInt(3) == 0) {
+                unreachable(to);
+            }
+        }
+
+        private void unreachable(long to) {
+            process.after(delay(), () -> {
+                Inbound in = inbound;
+                if (in != null && !closed) {
+                    in.unreachable(0, to);
+                    disconnected(to);
+                }
+            });
+        }
+
+        private void connectionRefused(long id) {
+            process.after(delay() + delay(), () -> {
+                Inbound in = inbound;
+                if (in != null && !closed) {
+                    in.connectionRefused(0, id);
+                }
+            });
+        }
+
+        private void disconnected(long id) {
+            process.after(0, () -> {
+                if (!closed && !Boolean.FALSE.equals(connected.put(id, false))) {
+                    binding.listener().disconnected(id);
+                }
+            });
+        }
+
+        // ---- snapshots
+
+        private void sendSnapshot(Message.InstallSnapshot install) {
+            String address = peers.get(install.to());
+            SnapshotStore.Source source;
+            try {
+                source = binding.snapshots()
+                        .openToSend(0, install.snapshot().metadata().id(), install.to());
+            } catch (StorageException e) {
+                report(install, true);
+                return;
+            }
+            if (address == null) {
+                fail(install, source);
+                return;
+            }
+            events.after(delay(), () -> {
+                Endpoint target = listening(address);
+                if (target == null
+                        || target.inbound == null
+                        || isCut(process.host().address(), address)
+                        || !shakeHands(target, install.to())) {
+                    fail(install, source);
+                    return;
+                }
+                target.process.arrivesOrBreaks(
+                        0, () -> receive(install, source, target, address), () -> fail(install, source));
+            });
+        }
+
+        private void receive(
+                Message.InstallSnapshot install, SnapshotStore.Source source, Endpoint target, String address) {
+            if (target.incoming.stream().anyMatch(other -> other.install.term() > install.term())) {
+                fail(install, source);
+                return;
+            }
+            for (Transfer other : List.copyOf(target.incoming)) {
+                if (other.install.term() < install.term()) {
+                    other.end(true);
+                }
+            }
+            SnapshotStore.Sink sink;
+            try {
+                sink = target.binding.snapshots().create(0, install.snapshot().metadata());
+            } catch (StorageException e) {
+                target.binding.listener().storageFailed(e);
+                fail(install, source);
+                return;
+            }
+            Transfer transfer = new Transfer(install, source, sink, target, address);
+            target.incoming.add(transfer);
+            target.process.host().reception().onBegin();
+            transfer.sendNextChunk();
+        }
+
+        /**
+         * A snapshot on its way from here. As in the gRPC transport, it gives way to one of a later term. As with an older
+         * member, it goes on when its sender ceases to lead.
+         */
+        private final class Transfer {
+            private final Message.InstallSnapshot install;
+            private final SnapshotStore.Source source;
+            private final InputStream data;
+            private final SnapshotStore.Sink sink;
+            private final Endpoint target;
+            private final String address;
+            private boolean begun;
+
+            Transfer(
+                    Message.InstallSnapshot install,
+                    SnapshotStore.Source source,
+                    SnapshotStore.Sink sink,
+                    Endpoint target,
+                    String address) {
+                this.install = install;
+                this.source = source;
+                this.data = source.data();
+                this.sink = sink;
+                this.target = target;
+                this.address = address;
+            }
+
+            void sendNextChunk() {
+                if (!target.incoming.contains(this)) {
+                    return;
+                }
+                if (process.hasEnded()
+                        || closed
+                        || isCut(process.host().address(), address)
+                        || happens(conditions.lost)) {
+                    end(true);
+                    return;
+                }
+                SnapshotReception reception = target.process.host().reception();
+                try {
+                    byte[] chunk = data.readNBytes(CHUNK_BYTES);
+                    if (chunk.length == 0) {
+                        if (reception.commit(
+                                target.process.host().disk(),
+                                sink,
+                                source.metadata().id())) {
+                            target.process.after(reception.delayNanos(), () -> target.offer(List.of(install), 0));
+                        }
+                        end(false);
+                        return;
+                    }
+                    if (begun) {
+                        sink.data().write(chunk);
+                    } else {
+                        begun = true;
+                        reception.writeFirst(target.process.host().disk(), sink.data(), chunk, source.size());
+                    }
+                } catch (IOException | StorageException e) {
+                    if (e instanceof StorageException storage) {
+                        target.binding.listener().storageFailed(storage);
+                    }
+                    end(true);
+                    return;
+                }
+                target.process.arrivesOrBreaks(delay() + reception.delayNanos(), this::sendNextChunk, () -> {
+                    if (target.incoming.remove(this)) {
+                        fail(install, source);
+                    }
+                });
+            }
+
+            void end(boolean failed) {
+                target.incoming.remove(this);
+                sink.close();
+                close(source);
+                report(install, failed);
+            }
+        }
+
+        private void fail(Message.InstallSnapshot install, SnapshotStore.Source source) {
+            close(source);
+            report(install, true);
+        }
+
+        private void report(Message.InstallSnapshot install, boolean failed) {
+            observer.onSnapshot(install, failed);
+            process.after(delay(), () -> {
+                Inbound in = inbound;
+                if (in != null && !closed) {
+                    in.snapshotStatus(0, install.to(), failed);
+                }
+            });
+        }
+
+        private static void close(SnapshotStore.Source source) {
+            try {
+                source.close();
+            } catch (IOException e) {
+                // It was only read.
+            }
+        }
+    }
+}
