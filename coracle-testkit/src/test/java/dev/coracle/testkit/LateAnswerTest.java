@@ -24,6 +24,7 @@ class LateAnswerTest {
     private final SimulatedCluster<Long, Long> cluster =
             new SimulatedCluster<>(1, Waiting::new, Codec.int64(), Codec.int64(), builder -> builder);
     private RaftClient<Long, Long> client;
+    private Duration lastTimeLeft = Duration.ZERO;
 
     /** Leaves every answer to the test. */
     private final class Waiting implements QueryableStateMachine<Long, Long> {
@@ -40,6 +41,7 @@ class LateAnswerTest {
         @Override
         public CompletableFuture<Long> queryAsync(Long question, Duration timeLeft) {
             asked.add(new CompletableFuture<>());
+            lastTimeLeft = timeLeft;
             return asked.get(asked.size() - 1);
         }
 
@@ -90,6 +92,18 @@ class LateAnswerTest {
                 .isTrue();
         asked.get(1).complete(7L);
         assertThat(poll.join()).isEqualTo(7);
+    }
+
+    @Test
+    void anAnswerThatFailsAtItsDeadlineIsNoRefusal() {
+        CompletableFuture<RaftException> late =
+                client.poll(1L, Duration.ofMillis(3010)).handle((answer, failure) -> RaftException.of(failure));
+        cluster.runUntil(() -> !asked.isEmpty(), LONG);
+        cluster.run(lastTimeLeft);
+
+        asked.get(0).completeExceptionally(new IllegalStateException("too late"));
+
+        assertThat(late.join().kind()).isEqualTo(RaftException.Kind.TIMED_OUT);
     }
 
     @Test

@@ -13,9 +13,8 @@ import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import java.time.Duration;
-import java.util.LinkedHashSet;
-import java.util.List;
-import java.util.Set;
+import java.util.NavigableSet;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -47,19 +46,27 @@ public final class QueryRunner<C, R extends @Nullable Object> {
     /** The query that occupies the applier thread, or null. */
     private volatile @Nullable Running running;
 
-    /** The thread that removes a query replies to it. Guarded by itself, like {@link #checking}. */
-    private final Set<Unanswered> unanswered = new LinkedHashSet<>();
+    /** By deadline. The thread that removes a query replies to it. Guarded by itself, like the fields below. */
+    private final NavigableSet<Unanswered> unanswered = new TreeSet<>((first, second) -> Long.signum(
+            first.deadlineNanos != second.deadlineNanos
+                    ? first.deadlineNanos - second.deadlineNanos
+                    : first.number - second.number));
 
+    private long lastNumber;
+
+    /** Whether a check is scheduled. */
     private boolean checking;
 
     /** The reply ignores whatever comes after a refusal. */
     private record Running(byte[] query, long sinceNanos, Reply<?> reply) {}
 
     private final class Unanswered {
+        final long number;
         final long deadlineNanos;
         final Reply<R> reply;
 
-        Unanswered(long deadlineNanos, Reply<R> reply) {
+        Unanswered(long number, long deadlineNanos, Reply<R> reply) {
+            this.number = number;
             this.deadlineNanos = deadlineNanos;
             this.reply = reply;
         }
@@ -131,8 +138,7 @@ public final class QueryRunner<C, R extends @Nullable Object> {
             reply.done(answer.join());
             return;
         }
-        Unanswered waiting = new Unanswered(deadlineNanos, reply);
-        add(waiting);
+        Unanswered waiting = add(deadlineNanos, reply);
         var unused = answer.whenComplete((result, failure) -> {
             if (!remove(waiting)) {
                 return;
@@ -140,9 +146,11 @@ public final class QueryRunner<C, R extends @Nullable Object> {
             if (failure == null) {
                 reply.done(result);
             } else {
-                reply.failed(refusal(failure));
+                // A machine that gives up at the deadline, or with its member, has not refused the query.
+                reply.failed(isOver(waiting) ? notAnswered() : refusal(failure));
             }
         });
+        scheduleCheck();
     }
 
     private CompletableFuture<R> ask(byte[] query, long leftNanos) {
@@ -166,15 +174,11 @@ public final class QueryRunner<C, R extends @Nullable Object> {
                         : "the query threw: " + ApplicationCode.describe(cause));
     }
 
-    private void add(Unanswered query) {
-        boolean first;
+    private Unanswered add(long deadlineNanos, Reply<R> reply) {
         synchronized (unanswered) {
+            Unanswered query = new Unanswered(++lastNumber, deadlineNanos, reply);
             unanswered.add(query);
-            first = !checking;
-            checking = true;
-        }
-        if (first) {
-            route.schedule(this::check, CHECK_NANOS);
+            return query;
         }
     }
 
@@ -184,27 +188,50 @@ public final class QueryRunner<C, R extends @Nullable Object> {
         }
     }
 
-    private void check() {
-        boolean stopped = route.hasStopped();
-        long nowNanos = route.nanoTime();
-        List<Unanswered> overdue;
-        boolean again;
+    private boolean isOver(Unanswered query) {
+        return route.hasStopped() || route.nanoTime() - query.deadlineNanos >= 0;
+    }
+
+    private Failure notAnswered() {
+        return route.hasStopped()
+                ? route.notRunning()
+                : Replies.failure(Failure.Kind.TIMED_OUT, "the state machine did not answer in time");
+    }
+
+    private void scheduleCheck() {
         synchronized (unanswered) {
-            overdue = unanswered.stream()
-                    .filter(query -> stopped || nowNanos - query.deadlineNanos >= 0)
-                    .toList();
-            overdue.forEach(unanswered::remove);
-            again = !unanswered.isEmpty();
-            checking = again;
+            if (checking || unanswered.isEmpty()) {
+                return;
+            }
+            checking = true;
         }
-        for (Unanswered query : overdue) {
-            query.reply.failed(
-                    stopped
-                            ? route.notRunning()
-                            : Replies.failure(Failure.Kind.TIMED_OUT, "the state machine did not answer in time"));
-        }
-        if (again) {
+        try {
             route.schedule(this::check, CHECK_NANOS);
+        } catch (Error error) {
+            // The next query schedules it.
+            synchronized (unanswered) {
+                checking = false;
+            }
+            throw error;
+        }
+    }
+
+    private void check() {
+        try {
+            for (Unanswered query = takeOverdue(); query != null; query = takeOverdue()) {
+                query.reply.failed(notAnswered());
+            }
+        } finally {
+            synchronized (unanswered) {
+                checking = false;
+            }
+            scheduleCheck();
+        }
+    }
+
+    private @Nullable Unanswered takeOverdue() {
+        synchronized (unanswered) {
+            return !unanswered.isEmpty() && isOver(unanswered.first()) ? unanswered.pollFirst() : null;
         }
     }
 }

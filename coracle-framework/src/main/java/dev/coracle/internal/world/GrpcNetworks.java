@@ -18,6 +18,13 @@ import org.jspecify.annotations.Nullable;
 
 /** Connects members and clients through the gRPC transport. */
 public final class GrpcNetworks implements World.Networks {
+    /** Each of a store's 28,672 places for waiters and watches is an open request, which must leave room for the others. */
+    private static final int STORE_CALLS = 40_000;
+
+    private static int maxCalls(String clusterKind) {
+        return clusterKind.equals(Kinds.STORE) ? STORE_CALLS : GrpcTransportConfig.DEFAULT_MAX_CALLS;
+    }
+
     @Override
     public Network bind(World.Binding binding) throws IOException {
         GrpcTransportConfig.Builder config = GrpcTransportConfig.builder()
@@ -32,6 +39,7 @@ public final class GrpcNetworks implements World.Networks {
                 .snapshotBytesPerSecond(binding.snapshotBytesPerSecond())
                 .random(binding.random())
                 .admission(binding.admission())
+                .maxCalls(maxCalls(binding.admission().clusterKind()))
                 .listener(binding.listener())
                 .callHandler(binding.callHandler())
                 .raftServiceHandler(binding.raftServiceHandler());
@@ -49,7 +57,7 @@ public final class GrpcNetworks implements World.Networks {
     @Override
     public Caller caller(@Nullable ChannelCredentials credentials, String clusterKind) {
         return new GrpcCaller(GrpcClient.open(
-                0, clusterKind, credentials == null ? InsecureChannelCredentials.create() : credentials));
+                0, clusterKind, credentials == null ? InsecureChannelCredentials.create() : credentials, maxCalls(clusterKind)));
     }
 
     private record GrpcNetwork(GrpcTransport transport) implements Network {

@@ -48,14 +48,26 @@ public final class GrpcClient implements AutoCloseable {
      * @param credentials for TLS, or {@code InsecureChannelCredentials}
      */
     public static GrpcClient open(long clusterId, String clusterKind, ChannelCredentials credentials) {
+        return open(clusterId, clusterKind, credentials, GrpcTransportConfig.DEFAULT_MAX_CALLS);
+    }
+
+    /**
+     * The same with another limit on the requests that wait for answers.
+     *
+     * @param maxCalls more than 0
+     */
+    public static GrpcClient open(long clusterId, String clusterKind, ChannelCredentials credentials, int maxCalls) {
+        if (maxCalls <= 0) {
+            throw new IllegalArgumentException("maxCalls: " + maxCalls + " must be greater than 0");
+        }
         try {
-            return CallerThreads.open(() -> create(clusterId, clusterKind, credentials));
+            return CallerThreads.open(() -> create(clusterId, clusterKind, credentials, maxCalls));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    private static GrpcClient create(long clusterId, String clusterKind, ChannelCredentials credentials) {
+    private static GrpcClient create(long clusterId, String clusterKind, ChannelCredentials credentials, int maxCalls) {
         int maxFrameBytes = GrpcTransportConfig.DEFAULT_MAX_FRAME_BYTES;
         NetworkThreads threads = NetworkThreads.ofClient();
         Dialer dialer;
@@ -65,8 +77,7 @@ public final class GrpcClient implements AutoCloseable {
             threads.close(CLOSE_MILLIS);
             throw e;
         }
-        CallClient calls =
-                new CallClient(threads, dialer, 0, clusterKind, maxFrameBytes, GrpcTransportConfig.DEFAULT_MAX_CALLS);
+        CallClient calls = new CallClient(threads, dialer, 0, clusterKind, maxFrameBytes, maxCalls);
         return new GrpcClient(calls, clusterId, () -> {
             calls.closeStreams();
             dialer.close(CLOSE_MILLIS);
