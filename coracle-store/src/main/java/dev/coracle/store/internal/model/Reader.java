@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.PriorityQueue;
 
 /** Evaluates the reads and conditions of one request, within a budget that bounds its time and its reply. */
 public final class Reader {
@@ -97,8 +98,7 @@ public final class Reader {
         if (get.content() != Op.Get.Content.COUNT) {
             for (KeyValue entry : inKeyOrder ? span : sorted(span, get)) {
                 visit(0);
-                if (!get.created().contains(entry.createRevision())
-                        || !get.modified().contains(entry.modRevision())) {
+                if (!passes(get, entry)) {
                     continue;
                 }
                 if ((get.limit() > 0 && entries.size() == get.limit()) || resultBytes > pageBytes) {
@@ -110,22 +110,59 @@ public final class Reader {
         return new Result.Get(revision, entries, span.size(), false);
     }
 
+    private static boolean passes(Op.Get get, KeyValue entry) {
+        return get.created().contains(entry.createRevision()) && get.modified().contains(entry.modRevision());
+    }
+
     private List<KeyValue> sorted(Collection<KeyValue> span, Op.Get get) {
         // Charged in advance: how many comparisons a sort really makes may differ between the members' JDKs.
         long comparisons =
                 get.sort() == Op.Get.Sort.VALUE ? Integer.SIZE - Integer.numberOfLeadingZeros(span.size()) : 0;
-        span.forEach(entry -> visit(comparisons * entry.value().size()));
-        Comparator<KeyValue> order = switch (get.sort()) {
+        if (comparisons == 0) {
+            addVisits(span.size());
+        } else {
+            span.forEach(entry -> visit(comparisons * entry.value().size()));
+        }
+        Comparator<KeyValue> ascending = switch (get.sort()) {
             case KEY -> Comparator.comparing(KeyValue::key, Span.ORDER);
             case VERSION -> Comparator.comparingLong(KeyValue::version);
             case CREATE_REVISION -> Comparator.comparingLong(KeyValue::createRevision);
             case MOD_REVISION -> Comparator.comparingLong(KeyValue::modRevision);
             case VALUE -> Comparator.comparing(KeyValue::value, Span.ORDER);
         };
+        Comparator<KeyValue> order = get.descending() ? ascending.reversed() : ascending;
+        // Close to the budget, the order of the visits decides which refusal comes first.
+        if (get.limit() > 0 && get.limit() < span.size() && visits + span.size() <= MAX_VISITS) {
+            return firstPassing(span, get, order.thenComparing(KeyValue::key, Span.ORDER));
+        }
         // The sort is stable, so ties stay in key order.
         List<KeyValue> sorted = new ArrayList<>(span);
-        sorted.sort(get.descending() ? order.reversed() : order);
+        sorted.sort(order);
         return sorted;
+    }
+
+    /**
+     * The first entries that pass the filters, one more than the limit, without sorting the others. The locks of etcd's clients
+     * read their queue like this at each handover. The entries that a walk in this order would skip are charged as visits.
+     */
+    private List<KeyValue> firstPassing(Collection<KeyValue> span, Op.Get get, Comparator<KeyValue> order) {
+        PriorityQueue<KeyValue> lastFirst = new PriorityQueue<>(order.reversed());
+        List<KeyValue> skipped = new ArrayList<>();
+        for (KeyValue entry : span) {
+            if (!passes(get, entry)) {
+                skipped.add(entry);
+            } else if (lastFirst.size() <= get.limit()) {
+                lastFirst.add(entry);
+            } else if (order.compare(entry, lastFirst.element()) < 0) {
+                lastFirst.remove();
+                lastFirst.add(entry);
+            }
+        }
+        if (lastFirst.size() > get.limit()) {
+            skipped.removeIf(entry -> order.compare(entry, lastFirst.element()) > 0);
+        }
+        addVisits(skipped.size());
+        return lastFirst.stream().sorted(order).toList();
     }
 
     private static KeyValue withoutValue(KeyValue entry) {
@@ -165,8 +202,16 @@ public final class Reader {
         }
     }
 
+    long visits() {
+        return visits;
+    }
+
     private void visit(long comparedBytes) {
-        visits += 1 + comparedBytes / BYTES_PER_VISIT;
+        addVisits(1 + comparedBytes / BYTES_PER_VISIT);
+    }
+
+    private void addVisits(long count) {
+        visits += count;
         if (visits > MAX_VISITS) {
             throw new StoreException(
                     StoreException.Kind.RESULT_TOO_LARGE,
