@@ -41,8 +41,8 @@ final class StoreBugs {
                     "a cursor skips the revision that wakes it",
                     Invariant.WATCHES_COMPLETE,
                     "member/Waiters.java",
-                    "end(wait, event.revision() - 1)",
-                    "end(wait, event.revision())"),
+                    "end(wait, next, event.revision() - 1)",
+                    "end(wait, next, event.revision())"),
             bug(
                     "a write is repeated without a session",
                     Invariant.LINEARIZABILITY,

@@ -30,9 +30,20 @@ public final class Failures {
     /** Whether the same request may succeed later, as long as the store is open. */
     static boolean isTemporary(Throwable failure) {
         if (cause(failure) instanceof RaftException raft) {
-            return raft.kind() != RaftException.Kind.REFUSED || raft.certainty() != RaftException.Certainty.NOT_DONE;
+            return raft.kind() != RaftException.Kind.REFUSED
+                    || raft.certainty() != RaftException.Certainty.NOT_DONE
+                    || isMemberFault(raft);
         }
         return is(StoreException.Kind.OVERLOADED, failure);
+    }
+
+    /**
+     * Whether the framework has refused a question because the member threw, hung or failed. Members of earlier versions also
+     * report a timeout like this. The store's own refusals are replies.
+     */
+    private static boolean isMemberFault(RaftException failure) {
+        return failure.getCause() instanceof CommandRefusedException refusal
+                && refusal.getMessage().startsWith("the query ");
     }
 
     /** Whether a member has refused a request because its store is starting. */
@@ -40,6 +51,16 @@ public final class Failures {
         Throwable cause = cause(failure);
         return (cause instanceof RaftException ? cause.getCause() : cause) instanceof CommandRefusedException refusal
                 && refusal.getMessage().equals(Cluster.STARTING);
+    }
+
+    /** The store's own refusal if the leader had no room for a command, and otherwise the failure itself. */
+    static RuntimeException orFull(RaftException failure) {
+        // After a try whose outcome is unknown, a refusal says nothing about the command.
+        return failure.certainty() == RaftException.Certainty.NOT_DONE
+                        && failure.getCause() instanceof CommandRefusedException refusal
+                        && refusal.getMessage().startsWith(Cluster.FULL)
+                ? new StoreException(StoreException.Kind.FULL, refusal.getMessage())
+                : failure;
     }
 
     /** A failure of a request that has had no effect, and may be repeated. */

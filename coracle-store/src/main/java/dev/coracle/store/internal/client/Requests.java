@@ -160,13 +160,14 @@ public final class Requests {
         boolean expired = raft.kind() == RaftException.Kind.SESSION_EXPIRED
                 && raft.certainty() != RaftException.Certainty.UNKNOWN;
         if (!expired && !Failures.isStarting(failure)) {
-            outcome.completeExceptionally(raft);
+            outcome.completeExceptionally(Failures.orFull(raft));
         } else if (deadlineNanos - scheduler.nanoTime() <= PAUSE_NANOS) {
             outcome.completeExceptionally(Failures.retryable(
                     expired ? raft.kind() : RaftException.Kind.NO_LEADER,
                     expired
                             ? String.valueOf(raft.getMessage())
-                            : "the store has not started in time; does a majority of its members run?"));
+                            : "the store has not started in time, or its heaps hold no more writes at once;"
+                                    + " does a majority of its members run?"));
         } else {
             scheduler.schedule(
                     () -> tryOnce(sender, deadlineNanos, outcome), expired ? 0 : PAUSE_NANOS, Scheduler.failing(outcome));

@@ -22,10 +22,14 @@ public final class ChangeFeed {
     private static final long KEEP_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final int MAX_KEPT = 16;
 
+    /** What the kept states may hold on the heap, beside the latest of them. */
+    private static final long MAX_KEPT_BYTES = 4 << 20;
+
     /** How many events a new wait is compared with, while the applier may be waiting for the lock. */
     private static final int MAX_COMPARED = 1024;
 
     private final Waiters waiters;
+    private final QueueIndex queues;
 
     /** The states before the latest compactions, oldest first. Guarded by this, like the fields below. */
     private final Deque<State> kept = new ArrayDeque<>();
@@ -36,13 +40,18 @@ public final class ChangeFeed {
     private long sweptNanos;
 
     ChangeFeed(State state, long nowNanos) {
-        waiters = new Waiters(state, Integer.MAX_VALUE);
+        waiters = new Waiters(state);
+        queues = new QueueIndex(() -> state().history(), nowNanos);
         sweptNanos = nowNanos;
     }
 
     /** The newest state. The listeners of all its events have been called. */
     public State state() {
         return waiters.state();
+    }
+
+    public QueueIndex queues() {
+        return queues;
     }
 
     /**
@@ -71,7 +80,8 @@ public final class ChangeFeed {
     /**
      * Waits for the first event of a span from a revision on.
      *
-     * @param listener hears once, on the applier's thread, up to which revision the span has had no event
+     * @param listener hears once, on the applier's thread, up to which revision the span has had no event. What it
+     *     throws stops the member.
      * @return what ends the wait, or null if there may be such an event already
      */
     public synchronized @Nullable Runnable await(Span span, long revision, LongConsumer listener) {
@@ -79,8 +89,8 @@ public final class ChangeFeed {
         if (!isQuiet(state.history(), span, revision)) {
             return null;
         }
-        Waiters.Wait wait = new Waiters.Wait(List.of(span), 0, (later, quiet) -> listener.accept(quiet));
-        return waiters.maybeAdd(wait, state) ? () -> waiters.remove(wait) : null;
+        Waiters.Wait wait = waiters.maybeAdd(List.of(span), state, (later, quiet) -> listener.accept(quiet));
+        return wait == null ? null : () -> waiters.remove(wait);
     }
 
     private static boolean isQuiet(History history, Span span, long from) {
@@ -101,11 +111,13 @@ public final class ChangeFeed {
     synchronized void advance(State next, List<Event> events) {
         State before = waiters.state();
         if (next.history().oldest() > before.history().oldest()) {
-            if (kept.size() == MAX_KEPT) {
+            while (kept.size() == MAX_KEPT
+                    || (!kept.isEmpty()
+                            && before.history().droppedSince(kept.getFirst().history()) > MAX_KEPT_BYTES)) {
                 kept.removeFirst();
             }
             kept.addLast(before);
-            fresh = Math.min(fresh + 1, MAX_KEPT);
+            fresh = Math.min(fresh + 1, kept.size());
         }
         waiters.advance(next, events);
     }
@@ -115,8 +127,13 @@ public final class ChangeFeed {
         waiters.replace(next);
     }
 
-    /** Releases the states that have been kept long enough. */
-    synchronized void sweep(long nowNanos) {
+    /** Releases the states and indexes that have been kept long enough. */
+    void sweep(long nowNanos) {
+        sweepStates(nowNanos);
+        queues.sweep(nowNanos);
+    }
+
+    private synchronized void sweepStates(long nowNanos) {
         if (nowNanos - sweptNanos >= KEEP_NANOS) {
             while (kept.size() > fresh) {
                 kept.removeFirst();

@@ -1,16 +1,22 @@
 package dev.coracle.store.internal.member;
 
+import com.google.protobuf.ByteString;
 import dev.coracle.node.Clock;
+import dev.coracle.store.Event;
+import dev.coracle.store.KeyValue;
 import dev.coracle.store.internal.model.LeaseState;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.State;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -26,59 +32,118 @@ final class LeaseTimer {
     /** A new leader leaves holders this long, or their TTL, to find it. */
     private static final long GRACE_MILLIS = TimeUnit.SECONDS.toMillis(5);
 
-    private static final int MAX_BATCH = 1000;
+    static final int MAX_BATCH = 1000;
+
+    /** The order in which leases that are due together end, so that masses of expiring entries keep no lock taken. */
+    private enum Rank {
+        /** It has had a key in the queue of a lock. */
+        HOLDER,
+        GRANTED,
+        /** A put with a TTL has made it. */
+        ENTRY
+    }
 
     /** Times count from {@link #originNanos}, so that they can be compared directly. */
-    private record Note(long id, long stamp, long ttlMillis, long notedNanos, long dueNanos) {}
+    private record Note(long id, long stamp, long ttlMillis, long notedNanos, long dueNanos, Rank rank) {}
 
     private final Clock clock;
     private final long originNanos;
     private final Map<Long, Note> notes = new HashMap<>();
-    private final NavigableSet<Note> byDue =
-            new TreeSet<>(Comparator.comparingLong(Note::dueNanos).thenComparingLong(Note::id));
+
+    /** Has each of the {@link #notes} under its rank. */
+    private final Map<Rank, NavigableSet<Note>> byDue = new EnumMap<>(Rank.class);
+
+    /** The revision whose events were looked at last. Confined to the applier. */
+    private long seenRevision;
 
     LeaseTimer(Clock clock) {
         this.clock = clock;
         originNanos = clock.nanoTime();
+        for (Rank rank : Rank.values()) {
+            byDue.put(rank, new TreeSet<>(Comparator.comparingLong(Note::dueNanos).thenComparingLong(Note::id)));
+        }
     }
 
-    /** Notes the leases that a command has stamped or ended. */
+    /** Notes the leases that a command has stamped or ended, and those with which it has queued for a lock. */
     void note(State state, List<Long> ids) {
         ids.forEach(id -> note(id, state.leases().get(id)));
+        if (state.revision() != seenRevision) {
+            seenRevision = state.revision();
+            for (Event event : state.history().eventsAt(seenRevision)) {
+                KeyValue entry = event.entry();
+                if (entry.lease() != 0 && isQueueKey(entry.key(), entry.lease())) {
+                    prefer(entry.lease());
+                }
+            }
+        }
     }
 
     /** Notes all leases of a restored state. */
     synchronized void restart(State state) {
         notes.clear();
-        byDue.clear();
-        state.leases().forEach(this::note);
+        byDue.values().forEach(NavigableSet::clear);
+        state.leases().forEach((id, lease) -> {
+            note(id, lease);
+            if (lease.keys().stream().anyMatch(key -> isQueueKey(key, id))) {
+                prefer(id);
+            }
+        });
+    }
+
+    /** Java's locks and those of etcd's clients have keys whose last part begins with their lease in hex. */
+    private static boolean isQueueKey(ByteString key, long lease) {
+        String hex = "/" + Long.toString(lease, 16);
+        // Java's keys go on with a dash and a number.
+        int from = Math.max(0, key.size() - hex.length() - 20);
+        return key.substring(from).toString(StandardCharsets.ISO_8859_1).contains(hex);
     }
 
     private synchronized void note(long id, @Nullable LeaseState lease) {
         Note old = notes.remove(id);
         if (old != null) {
-            byDue.remove(old);
+            ranked(old.rank).remove(old);
         }
         if (lease != null) {
             long nowNanos = now();
             long waitNanos = TimeUnit.MILLISECONDS.toNanos(Math.min(lease.leftMillis(), STEP_MILLIS));
-            Note note = new Note(id, lease.stamp(), lease.ttlMillis(), nowNanos, nowNanos + waitNanos);
-            notes.put(id, note);
-            byDue.add(note);
+            Rank rank = old != null ? old.rank : lease.ownedByKey() ? Rank.ENTRY : Rank.GRANTED;
+            add(new Note(id, lease.stamp(), lease.ttlMillis(), nowNanos, nowNanos + waitNanos, rank));
         }
+    }
+
+    /** Lets a lease end before others that are due, because it keeps a lock. */
+    synchronized void prefer(long id) {
+        Note old = notes.get(id);
+        if (old != null && old.rank != Rank.HOLDER) {
+            // Added first, so that an Error cannot leave the lease without a timer.
+            add(new Note(id, old.stamp, old.ttlMillis, old.notedNanos, old.dueNanos, Rank.HOLDER));
+            ranked(old.rank).remove(old);
+        }
+    }
+
+    private void add(Note note) {
+        Long id = note.id; // Boxed before anything changes.
+        ranked(note.rank).add(note);
+        notes.put(id, note);
+    }
+
+    private NavigableSet<Note> ranked(Rank rank) {
+        return Objects.requireNonNull(byDue.get(rank));
     }
 
     /** The next leases to age, for a member that has led for so long. */
     synchronized List<Request.Aging> due(long ledNanos) {
         long nowNanos = now();
         List<Request.Aging> due = new ArrayList<>();
-        for (Note note : byDue) {
-            if (note.dueNanos > nowNanos || due.size() == MAX_BATCH) {
-                break;
-            }
-            if (TimeUnit.NANOSECONDS.toMillis(ledNanos) >= Math.min(note.ttlMillis, GRACE_MILLIS)) {
-                due.add(new Request.Aging(
-                        note.id, note.stamp, TimeUnit.NANOSECONDS.toMillis(nowNanos - note.notedNanos)));
+        for (NavigableSet<Note> ranked : byDue.values()) {
+            for (Note note : ranked) {
+                if (note.dueNanos > nowNanos || due.size() == MAX_BATCH) {
+                    break;
+                }
+                if (TimeUnit.NANOSECONDS.toMillis(ledNanos) >= Math.min(note.ttlMillis, GRACE_MILLIS)) {
+                    due.add(new Request.Aging(
+                            note.id, note.stamp, TimeUnit.NANOSECONDS.toMillis(nowNanos - note.notedNanos)));
+                }
             }
         }
         return due;

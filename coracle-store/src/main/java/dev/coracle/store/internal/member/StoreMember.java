@@ -39,7 +39,7 @@ public final class StoreMember implements Cluster {
         this.world = world;
         ticker = world.threads().worker("coracle-store-leases");
         questions = new Questions(
-                machine.waiters(), machine.leases(), world.threads().worker("coracle-store-reads"), world.clock());
+                machine.waiters(), machine.leases(), machine.feed().queues(), world.threads(), world.clock());
         machine.open(raft.clusterId(), questions);
         ticker.execute(this::tick);
         var unused = raft.stopped().thenRun(this::stopWorkers);
@@ -52,13 +52,16 @@ public final class StoreMember implements Cluster {
     private void tick() {
         ticker.schedule(this::tick, TICK_NANOS);
         long nowNanos = world.clock().nanoTime();
-        machine.waiters().expire(nowNanos);
-        machine.feed().sweep(nowNanos);
         if (!leads) {
             leadsSinceNanos = nowNanos;
         }
-        questions.expire(nowNanos);
         leads = raft.isLeader();
+        lead();
+        questions.expire();
+        machine.feed().sweep(nowNanos);
+    }
+
+    private void lead() {
         if (!leads || !duty.isDone()) {
             return;
         }
@@ -66,9 +69,12 @@ public final class StoreMember implements Cluster {
             duty = raft.propose(new Request.Begin(raft.clusterId()), DUTY_TIMEOUT);
             return;
         }
-        List<Request.Aging> due = machine.leases().due(nowNanos - leadsSinceNanos);
+        List<Request.Aging> due = machine.leases().due(world.clock().nanoTime() - leadsSinceNanos);
         if (!due.isEmpty()) {
             duty = raft.propose(new Request.Age(due), DUTY_TIMEOUT);
+        }
+        if (due.size() == LeaseTimer.MAX_BATCH) {
+            var unused = duty.thenRun(() -> ticker.execute(this::lead));
         }
     }
 

@@ -28,71 +28,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** A member's waiting questions and its lease timer, on a clock and a worker that the test drives. */
-class StoreMachineTest {
-    private static final long CLUSTER = 7;
-    private static final Duration TIME_LEFT = Duration.ofSeconds(10);
-
-    private long nanos = Long.MAX_VALUE - 1_000_000;
-    private long index;
-    private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
-    private final StoreMachine machine = new StoreMachine(() -> nanos);
-    private final Questions questions;
-
-    StoreMachineTest() {
-        World.Worker worker = new World.Worker() {
-            @Override
-            public void execute(Runnable task) {
-                tasks.add(task);
-            }
-
-            @Override
-            public void schedule(Runnable task, long delayNanos) {
-                throw new AssertionError("questions have no timers of their own");
-            }
-
-            @Override
-            public void close() {}
-        };
-        questions = new Questions(machine.waiters(), machine.leases(), worker, () -> nanos);
-        machine.open(CLUSTER, questions);
-        apply(new Request.Begin(CLUSTER));
-    }
-
-    private void work() {
-        while (!tasks.isEmpty()) {
-            tasks.remove().run();
-        }
-    }
-
-    private void apply(Request request) {
-        machine.apply(request, EntryInfo.of(++index, null));
-        work();
-    }
-
-    private void write(Op operation) {
-        apply(new Request.Write(Op.all(operation)));
-    }
-
-    private CompletableFuture<Reply> ask(Request question) {
-        CompletableFuture<Reply> answer = machine.queryAsync(question, TIME_LEFT);
-        work();
-        return answer;
-    }
-
-    private CompletableFuture<Reply> changes(Span span, long revision) {
-        return ask(new Request.AwaitChanges(span, new Request.Cursor(CLUSTER, revision, 0)));
-    }
-
-    private CompletableFuture<Reply> turn(String key, long createRevision) {
-        return ask(new Request.AwaitTurn(Span.prefix("l/"), ByteString.copyFromUtf8(key), createRevision));
-    }
-
-    private void pass(Duration time) {
-        nanos += time.toNanos();
-        machine.waiters().expire(nanos);
-        work();
-    }
-
+class StoreMachineTest extends DrivenMachine {
     private static Reply nothingBefore(long revision) {
         return new Reply.Changes(List.of(), new Request.Cursor(CLUSTER, revision, 0));
     }
@@ -144,9 +80,10 @@ class StoreMachineTest {
 
     @Test
     void aReadThatTheWorkerDoesNotReachEndsInTime() {
-        CompletableFuture<Reply> answer = machine.queryAsync(new Request.Status(), TIME_LEFT);
+        CompletableFuture<Reply> answer = machine.queryAsync(LONG_READ, TIME_LEFT);
 
-        questions.expire(nanos + TIME_LEFT.toNanos());
+        nanos += TIME_LEFT.toNanos();
+        questions.expire();
 
         assertThatThrownBy(() -> answer.getNow(null)).hasMessageContaining("did not get to the read in time");
     }
@@ -180,19 +117,6 @@ class StoreMachineTest {
 
         write(Op.delete(Span.of("l/c")));
         assertThat(third).isCompletedWithValue(Reply.Turn.FIRST);
-    }
-
-    @Test
-    void questionsBeyondTheLimitAreRefusedAtOnce() {
-        List<CompletableFuture<Reply>> waiting = Stream.generate(() -> changes(Span.of("a"), 2))
-                .limit(Waiters.MAX_WAITING)
-                .toList();
-
-        assertThat(((Reply.Refused) changes(Span.of("a"), 2).getNow(null)).kind())
-                .isEqualTo(StoreException.Kind.OVERLOADED);
-        write(Op.put("a", "1"));
-        assertThat(waiting).allMatch(CompletableFuture::isDone);
-        assertThat(changes(Span.of("a"), 3)).isNotDone();
     }
 
     @Test

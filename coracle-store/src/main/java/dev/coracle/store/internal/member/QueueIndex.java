@@ -1,0 +1,167 @@
+package dev.coracle.store.internal.member;
+
+import com.google.protobuf.ByteString;
+import dev.coracle.store.Event;
+import dev.coracle.store.KeyValue;
+import dev.coracle.store.Span;
+import dev.coracle.store.internal.model.History;
+import dev.coracle.store.internal.model.Keyspace;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds keys in the queue of a lock by their create revision, in logarithmic time. Thread-safe.
+ *
+ * <p>It is a cache. A long queue is sorted when somebody first asks about it, and each later question moves that order to its
+ * own revision by the events in between. So the applier does nothing for it, and keys that nobody queues behind cost nothing.
+ */
+public final class QueueIndex {
+    /** A queue of up to so many keys is searched without an index. */
+    static final int SHORT_KEYS = 32;
+
+    /** The most keys of all indexed queues. Each takes 64 bytes. */
+    private static final int MAX_KEYS = 65_536;
+
+    /** An index that has not been used for between one and two such periods is dropped. */
+    private static final long SWEEP_NANOS = TimeUnit.SECONDS.toNanos(15);
+
+    private record Place(long createRevision, ByteString key) {
+        static final Comparator<Place> ORDER =
+                Comparator.comparingLong(Place::createRevision).thenComparing(Place::key, Span.ORDER);
+
+        Place(KeyValue entry) {
+            this(entry.createRevision(), entry.key());
+        }
+    }
+
+    /** The places of one queue at one revision. */
+    private static final class Order {
+        final NavigableSet<Place> places = new TreeSet<>(Place.ORDER);
+        long revision;
+        boolean usedSinceSweep;
+    }
+
+    private final Supplier<History> newest;
+
+    /** Least recently used first. An order is taken out while it changes, so an {@link Error} leaves no wrong one. */
+    private final Map<Span, Order> orders = new LinkedHashMap<>();
+
+    /** At least the number of places in {@link #orders}. */
+    private int indexedKeys;
+
+    private long sweptNanos;
+    private long visits;
+
+    QueueIndex(Supplier<History> newest, long nowNanos) {
+        this.newest = newest;
+        sweptNanos = nowNanos;
+    }
+
+    /** The oldest key of a queue at a revision of the history. Of equally old ones it is the lowest. */
+    public @Nullable KeyValue first(History history, long revision, Span queue) {
+        return find(history, revision, queue, true, Long.MAX_VALUE);
+    }
+
+    /** The newest key of a queue that is older than a create revision. Waiting for it alone wakes one waiter a handover. */
+    public @Nullable KeyValue before(History history, long revision, Span queue, long createRevision) {
+        return find(history, revision, queue, false, createRevision);
+    }
+
+    /** How many keys and events all searches have looked at. */
+    synchronized long visits() {
+        return visits;
+    }
+
+    /** The oldest or the newest of the keys that were created before {@code limit}. */
+    private @Nullable KeyValue find(History history, long revision, Span queue, boolean oldest, long limit) {
+        Keyspace keys = history.keysAt(revision);
+        Collection<KeyValue> entries = keys.ascending(queue);
+        if (entries.size() <= SHORT_KEYS || entries.size() > MAX_KEYS) {
+            return scan(entries, oldest ? Place.ORDER : Place.ORDER.reversed(), limit);
+        }
+        synchronized (this) {
+            NavigableSet<Place> places = orderAt(history, revision, queue, entries).places;
+            Place found = oldest ? places.first() : places.lower(new Place(limit, ByteString.EMPTY));
+            return found == null ? null : Objects.requireNonNull(keys.get(found.key), "an indexed key is absent");
+        }
+    }
+
+    private static @Nullable KeyValue scan(Collection<KeyValue> entries, Comparator<Place> order, long limit) {
+        return entries.stream()
+                .filter(entry -> entry.createRevision() < limit)
+                .min(Comparator.comparing(Place::new, order))
+                .orElse(null);
+    }
+
+    private Order orderAt(History history, long revision, Span queue, Collection<KeyValue> entries) {
+        Order order = orders.remove(queue);
+        indexedKeys -= order == null ? 0 : order.places.size();
+        // Another thread may have moved the order beyond the caller's history.
+        if (order == null || !move(order, order.revision > history.newest() ? newest.get() : history, revision, queue)) {
+            order = new Order();
+            for (KeyValue entry : entries) {
+                order.places.add(new Place(entry));
+            }
+            visits += entries.size();
+        }
+        order.revision = revision;
+        order.usedSinceSweep = true;
+        indexedKeys += order.places.size();
+        for (Iterator<Order> eldest = orders.values().iterator(); indexedKeys > MAX_KEYS && eldest.hasNext(); ) {
+            indexedKeys -= eldest.next().places.size();
+            eldest.remove();
+        }
+        orders.put(queue, order);
+        return order;
+    }
+
+    /** Returns false, with the order spoiled, if the events are compacted or sorting anew is cheaper. */
+    private boolean move(Order order, History history, long target, Span queue) {
+        long low = Math.min(order.revision, target);
+        long high = Math.max(order.revision, target);
+        if (low < history.oldest() || high > history.newest()) {
+            return false;
+        }
+        long maxVisits = visits + 4L * order.places.size();
+        for (long revision = low + 1; revision <= high; revision++) {
+            for (Event event : history.eventsAt(revision)) {
+                if (++visits > maxVisits) {
+                    return false;
+                }
+                ByteString key = event.entry().key();
+                if (queue.contains(key)) {
+                    replace(order, history.keysAt(order.revision).get(key), history.keysAt(target).get(key));
+                }
+            }
+        }
+        return true;
+    }
+
+    private static void replace(Order order, @Nullable KeyValue old, @Nullable KeyValue current) {
+        if (old != null) {
+            order.places.remove(new Place(old));
+        }
+        if (current != null) {
+            order.places.add(new Place(current));
+        }
+    }
+
+    /** Drops the indexes that are no longer used. */
+    synchronized void sweep(long nowNanos) {
+        if (nowNanos - sweptNanos >= SWEEP_NANOS) {
+            orders.values().removeIf(order -> !order.usedSinceSweep);
+            orders.values().forEach(order -> order.usedSinceSweep = false);
+            indexedKeys = orders.values().stream().mapToInt(order -> order.places.size()).sum();
+            sweptNanos = nowNanos;
+        }
+    }
+}
