@@ -123,6 +123,7 @@ class ArchitectureTest {
                 "internal.state.Upwards.laterPackage()",
                 "internal.state.Upwards.entryPoint()",
                 "metrics.Outsider.internal()");
+        PackageOrder.ofNode(ROOT).rule().check(MAIN);
         PackageOrder.ofTransport(ROOT).rule().check(MAIN);
         PackageOrder.ofStore(ROOT).rule().check(MAIN);
         PackageOrder.ofEtcd(ROOT).rule().check(MAIN);
@@ -133,6 +134,7 @@ class ArchitectureTest {
     void eachInternalPackageHasItsPlaceInTheOrderAndInTheDocs() throws IOException {
         String docs = Files.readString(Path.of(System.getProperty("coracle.root"), "ARCHITECTURE.md"));
         for (PackageOrder order : List.of(
+                PackageOrder.ofNode(ROOT),
                 PackageOrder.ofFramework(ROOT),
                 PackageOrder.ofTransport(ROOT),
                 PackageOrder.ofStore(ROOT),
@@ -151,6 +153,13 @@ class ArchitectureTest {
         assertThat(MAIN.get(ROOT + ".internal.member.Engine").getDirectDependenciesToSelf())
                 .map(dependency -> dependency.getOriginClass().getSimpleName())
                 .containsOnly("Raft", "RaftBuilder");
+    }
+
+    @Test
+    void onlyTheEntryPointsKnowTheLoop() {
+        assertThat(MAIN.get(ROOT + ".node.internal.loop.Loop").getDirectDependenciesToSelf())
+                .map(dependency -> dependency.getOriginClass().getSimpleName())
+                .containsOnly("RaftNode", "AgentRunner");
     }
 
     @Test

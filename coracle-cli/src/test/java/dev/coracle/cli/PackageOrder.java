@@ -21,6 +21,25 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
         this(api, entryPoints, packages, List.of());
     }
 
+    static PackageOrder ofNode(String root) {
+        return new PackageOrder(
+                root + ".node",
+                List.of("RaftNode", "NodeConfig", "AgentRunner"),
+                List.of(
+                        "base",
+                        "request",
+                        "work",
+                        "storage",
+                        "apply",
+                        "read",
+                        "health",
+                        "leadership",
+                        "message",
+                        "snapshot",
+                        "propose",
+                        "loop"));
+    }
+
     static PackageOrder ofFramework(String root) {
         return new PackageOrder(
                 root,

@@ -1,5 +1,8 @@
 package dev.coracle.node;
 
+import dev.coracle.node.internal.apply.Applier;
+import dev.coracle.node.internal.base.ApplicationAgent;
+import dev.coracle.node.internal.loop.Loop;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.ArrayList;
@@ -23,16 +26,16 @@ public final class AgentRunner implements AutoCloseable {
     private static final int SPINS = 64;
 
     /** How many turns a helper takes before it leaves the rest to the agent's own thread. */
-    private static final int HELPED_TURNS = 4;
+    private static final int MAX_HELPER_TURNS = 4;
 
     /** How many times longer than the loop, which keeps time, the other agents sleep: they are woken for their work. */
     private static final int IDLE_FACTOR = 20;
 
     /** The longest of these sleeps: nobody wakes an agent when a full disk has room again. */
-    private static final long MOST_IDLE_NANOS = 1_000_000_000;
+    private static final long MAX_IDLE_NANOS = 1_000_000_000;
 
     /** How long closing waits for application code. */
-    private static final long PATIENCE_MILLIS = 5_000;
+    private static final long CLOSE_TIMEOUT_MILLIS = 5_000;
 
     private static final Logger LOGGER = LoggerFactory.getLogger(RaftNode.class);
 
@@ -46,7 +49,7 @@ public final class AgentRunner implements AutoCloseable {
     private static final int SIGNALLED = 2;
 
     /** It was handed to its thread, which wakes up. */
-    private static final int HANDED = 3;
+    private static final int WAKING = 3;
 
     private static final VarHandle STATE;
 
@@ -115,7 +118,7 @@ public final class AgentRunner implements AutoCloseable {
         List<AgentRunner> runners = new ArrayList<>();
         long loopNanos = Math.max(1, config.tickNanos() / 2);
         for (Agent agent : node.agents()) {
-            long maxSleepNanos = agent instanceof Loop ? loopNanos : Math.min(IDLE_FACTOR * loopNanos, MOST_IDLE_NANOS);
+            long maxSleepNanos = agent instanceof Loop ? loopNanos : Math.min(IDLE_FACTOR * loopNanos, MAX_IDLE_NANOS);
             String name = "coracle-" + Long.toUnsignedString(node.id()) + "-" + agent.name();
             runners.add(start(name, agent, clock, maxSleepNanos, onError));
         }
@@ -138,7 +141,7 @@ public final class AgentRunner implements AutoCloseable {
                 // turn on this thread, and keep it from sleeping.
                 Thread.interrupted();
                 state = RUNNING;
-                if (agent.doWork(clock.nanoTime()) != 0 || isSignalledSoon()) {
+                if (agent.doWork(clock.nanoTime()) != 0 || spinUntilSignalled()) {
                     continue;
                 }
                 long sleepNanos = planSleep();
@@ -157,7 +160,7 @@ public final class AgentRunner implements AutoCloseable {
         }
     }
 
-    private boolean isSignalledSoon() {
+    private boolean spinUntilSignalled() {
         for (int i = 0; i < SPINS && state == RUNNING; i++) {
             Thread.onSpinWait();
         }
@@ -194,7 +197,7 @@ public final class AgentRunner implements AutoCloseable {
     /** Sleeps until this thread owns the agent: it was handed over, or the time is up and nobody runs it. */
     private void sleep(long nanos) {
         LockSupport.parkNanos(this, nanos);
-        while (state != HANDED && !STATE.compareAndSet(this, ASLEEP, RUNNING)) {
+        while (state != WAKING && !STATE.compareAndSet(this, ASLEEP, RUNNING)) {
             // The one who helps may just have counted on this thread to wake by itself, and hands the agent over now.
             wake();
             LockSupport.parkNanos(this, nanos);
@@ -206,7 +209,7 @@ public final class AgentRunner implements AutoCloseable {
         // Queues publish by ordered writes, which a later read may overtake.
         VarHandle.fullFence();
         for (int seen = state; seen == ASLEEP || seen == RUNNING; seen = state) {
-            if (STATE.compareAndSet(this, seen, seen == ASLEEP ? HANDED : SIGNALLED)) {
+            if (STATE.compareAndSet(this, seen, seen == ASLEEP ? WAKING : SIGNALLED)) {
                 if (seen == ASLEEP) {
                     LockSupport.unpark(thread);
                 }
@@ -228,7 +231,7 @@ public final class AgentRunner implements AutoCloseable {
         boolean done = false;
         helper = Thread.currentThread();
         try {
-            for (int i = 0; i < HELPED_TURNS && !done; i++) {
+            for (int i = 0; i < MAX_HELPER_TURNS && !done; i++) {
                 done = agent.doWork(clock.nanoTime()) == 0;
             }
         } catch (Throwable cause) {
@@ -237,7 +240,7 @@ public final class AgentRunner implements AutoCloseable {
         }
         helper = null;
         if (!done || !mayRest() || !release()) {
-            state = HANDED;
+            state = WAKING;
             LockSupport.unpark(thread);
         } else if (closed) {
             // Its end waits for the agent.
@@ -258,7 +261,7 @@ public final class AgentRunner implements AutoCloseable {
         boolean within = current.equals(thread) || current.equals(helper);
         while (!within && thread.isAlive()) {
             try {
-                thread.join(PATIENCE_MILLIS);
+                thread.join(CLOSE_TIMEOUT_MILLIS);
                 if (thread.isAlive() && agent instanceof ApplicationAgent application) {
                     application.abandon();
                     LOGGER.warn(

@@ -71,11 +71,6 @@ public record Failure(Kind kind, long leader, String text) {
         }
     }
 
-    /** A failure that says nothing of a leader. */
-    static Failure of(Kind kind, String text) {
-        return new Failure(kind, RawNode.NONE, text);
-    }
-
     /** What a caller may conclude. */
     public Certainty certainty() {
         return kind.certainty();

@@ -172,7 +172,7 @@ public final class FileDisk implements Disk {
         try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
             channel.force(true);
         } finally {
-            giveBack(interrupted);
+            restoreInterrupt(interrupted);
         }
     }
 
@@ -191,7 +191,7 @@ public final class FileDisk implements Disk {
         return usable;
     }
 
-    private static void giveBack(boolean interrupted) {
+    private static void restoreInterrupt(boolean interrupted) {
         if (interrupted) {
             Thread.currentThread().interrupt();
         }
@@ -264,7 +264,7 @@ public final class FileDisk implements Disk {
             } catch (ClosedByInterruptException e) {
                 throw closed(e);
             } finally {
-                giveBack(interrupted);
+                restoreInterrupt(interrupted);
             }
         }
 
@@ -279,7 +279,7 @@ public final class FileDisk implements Disk {
             } catch (ClosedByInterruptException e) {
                 throw closed(e);
             } finally {
-                giveBack(interrupted);
+                restoreInterrupt(interrupted);
             }
         }
 
@@ -291,7 +291,7 @@ public final class FileDisk implements Disk {
             } catch (ClosedByInterruptException e) {
                 throw closed(e);
             } finally {
-                giveBack(interrupted);
+                restoreInterrupt(interrupted);
             }
         }
 
@@ -306,7 +306,7 @@ public final class FileDisk implements Disk {
             try {
                 channel.truncate(size);
             } finally {
-                giveBack(interrupted);
+                restoreInterrupt(interrupted);
             }
         }
 
@@ -316,7 +316,7 @@ public final class FileDisk implements Disk {
             try {
                 return channel.size();
             } finally {
-                giveBack(interrupted);
+                restoreInterrupt(interrupted);
             }
         }
 

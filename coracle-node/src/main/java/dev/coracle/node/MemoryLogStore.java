@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MemoryLogStore implements LogStore {
     /** What is free in the end for what was proposed already. */
-    private static final int RESERVE_PARTS = 4;
+    private static final int RESERVE_DIVISOR = 4;
 
     private static final int MAX_ENTRY_BYTES = 16 << 20;
 
@@ -72,7 +72,7 @@ public final class MemoryLogStore implements LogStore {
         private History history = new History(SnapshotMetadata.EMPTY);
 
         /** What a received snapshot replaces as soon as it is committed, or null. */
-        private @Nullable History interrupted;
+        private @Nullable History replaced;
     }
 
     private final MemorySnapshotStore snapshotStore;
@@ -87,8 +87,8 @@ public final class MemoryLogStore implements LogStore {
      * @param maxBytes how many bytes of entries they may hold together
      */
     public MemoryLogStore(MemorySnapshotStore snapshots, long maxBytes) {
-        if (maxBytes < RESERVE_PARTS) {
-            throw new IllegalArgumentException("maxBytes " + maxBytes + " must be at least " + RESERVE_PARTS);
+        if (maxBytes < RESERVE_DIVISOR) {
+            throw new IllegalArgumentException("maxBytes " + maxBytes + " must be at least " + RESERVE_DIVISOR);
         }
         this.snapshotStore = snapshots;
         this.maxBytes = maxBytes;
@@ -110,7 +110,7 @@ public final class MemoryLogStore implements LogStore {
     @Override
     public synchronized Recovered recover(long group) {
         Log log = log(group);
-        resumeInterrupted(log);
+        undoUncommittedSnapshot(log);
         TermIndex terms = log.history.terms;
         SnapshotMetadata newest = SnapshotMetadata.EMPTY;
         for (SnapshotMetadata snapshot : log.snapshots.values()) {
@@ -165,9 +165,9 @@ public final class MemoryLogStore implements LogStore {
         }
         if (!hardState.isEmpty()) {
             log.state = hardState;
-            if (log.interrupted != null && hardState.commit() >= log.history.terms.baseIndex()) {
-                bytes.addAndGet(-log.interrupted.bytesFrom(0));
-                log.interrupted = null;
+            if (log.replaced != null && hardState.commit() >= log.history.terms.baseIndex()) {
+                bytes.addAndGet(-log.replaced.bytesFrom(0));
+                log.replaced = null;
             }
         }
     }
@@ -175,7 +175,7 @@ public final class MemoryLogStore implements LogStore {
     private void append(Log log, List<Entry> entries) {
         long first = entries.get(0).index();
         if (first <= log.history.terms.baseIndex()) {
-            resumeInterrupted(log);
+            undoUncommittedSnapshot(log);
         }
         History history = log.history;
         history.terms.requireContinuation(entries);
@@ -192,7 +192,7 @@ public final class MemoryLogStore implements LogStore {
     @Override
     public synchronized void appendSnapshot(long group, SnapshotMetadata snapshot) {
         Log log = log(group);
-        resumeInterrupted(log);
+        undoUncommittedSnapshot(log);
         log.snapshots.put(snapshot.index(), snapshot);
         History history = log.history;
         if (snapshot.index() < history.terms.baseIndex() || history.terms.holds(snapshot.id())) {
@@ -200,18 +200,18 @@ public final class MemoryLogStore implements LogStore {
         }
         log.history = new History(snapshot);
         if (snapshot.index() > log.state.commit()) {
-            log.interrupted = history;
+            log.replaced = history;
         } else {
             bytes.addAndGet(-history.bytesFrom(0));
         }
     }
 
     /** Goes back to the log before a received snapshot that was not committed. */
-    private void resumeInterrupted(Log log) {
-        if (log.interrupted != null) {
+    private void undoUncommittedSnapshot(Log log) {
+        if (log.replaced != null) {
             bytes.addAndGet(-log.history.bytesFrom(0));
-            log.history = log.interrupted;
-            log.interrupted = null;
+            log.history = log.replaced;
+            log.replaced = null;
         }
     }
 
@@ -222,7 +222,7 @@ public final class MemoryLogStore implements LogStore {
     /** {@inheritDoc} 16 MiB, or a quarter of what the store may hold if that is less. */
     @Override
     public int maxEntryBytes() {
-        return (int) Math.min(MAX_ENTRY_BYTES, maxBytes / RESERVE_PARTS);
+        return (int) Math.min(MAX_ENTRY_BYTES, maxBytes / RESERVE_DIVISOR);
     }
 
     @Override
@@ -251,7 +251,7 @@ public final class MemoryLogStore implements LogStore {
 
     @Override
     public long spareBytes() {
-        return maxBytes - maxBytes / RESERVE_PARTS - bytes.get();
+        return maxBytes - maxBytes / RESERVE_DIVISOR - bytes.get();
     }
 
     /** {@inheritDoc} There are none. */

@@ -1,5 +1,6 @@
 package dev.coracle.node;
 
+import dev.coracle.node.internal.base.NodeSettings;
 import dev.coracle.raft.Bootstrap;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.RaftLogger;
@@ -14,66 +15,11 @@ import org.jspecify.annotations.Nullable;
  * <p>Sizes are in bytes, times in nanoseconds or ticks, as the names say.
  */
 public final class NodeConfig implements Cloneable {
-    long group;
-    long id;
-    long tickNanos = 100_000_000;
-    int electionTicks = 10;
-    int heartbeatTicks = 1;
-    boolean preVote = true;
-    boolean checkQuorum = true;
-    boolean shareCommit;
-    boolean fastFailover;
-    boolean stepDownOnRemoval = true;
-    long maxSizePerMessage = 1 << 20;
-    int maxInflightMessages = 256;
-    long maxInflightBytes = 64 << 20;
-    long maxApplyingBytes = 4 << 20;
-    long maxUncommittedBytes = 64 << 20;
-    int maxProposalBytes = 1 << 20;
-    int requestCapacity = 65_536;
-    long maxPendingBytes = 64 << 20;
-    long priority;
-    int inboundCapacity = 65_536;
-    long maxInboundBytes = 64 << 20;
-    long maxBatchBytes = 8 << 20;
-    int maxOutstandingWrites = 4_096;
-    long snapshotEntries = 50_000;
-    long snapshotBytes = 64 << 20;
-    int snapshotGrowthPercent = 50;
-    boolean snapshotEntriesGiven;
-    boolean snapshotBytesGiven;
-    boolean snapshotGrowthGiven;
-    long snapshotIntervalNanos;
-    int catchUpEntries = 5_000;
-    long logCacheBytes = 32 << 20;
+    // NB: nothing clones a NodeConfig. It implements Cloneable because released versions do.
+    final NodeSettings settings;
 
-    /** How much of the cache may be entries that are applied, and that every follower has. */
-    long usedLogCacheBytes = 2 << 20;
-
-    int keptSnapshots = 2;
-    boolean checkpoints;
-    List<Bootstrap.Peer> bootstrap = List.of();
-    ConfState initialConfiguration = ConfState.EMPTY;
-    long firstLeader = RawNode.NONE;
-    RaftLogger logger = new Slf4jRaftLogger();
-    RaftObserver observer = RaftObserver.NONE;
-    StorageObserver storageObserver = StorageObserver.NONE;
-    Clock storageClock = () -> 0;
-
-    @Nullable
-    Clock clock;
-
-    HeartbeatNotes heartbeatNotes = HeartbeatNotes.NONE;
-
-    private NodeConfig() {}
-
-    /** These values as they are now; the builder may change its own. */
-    private NodeConfig copy() {
-        try {
-            return (NodeConfig) clone();
-        } catch (CloneNotSupportedException e) {
-            throw new AssertionError(e);
-        }
+    private NodeConfig(NodeSettings settings) {
+        this.settings = settings;
     }
 
     /** A builder with the defaults. Only the id has none. */
@@ -83,85 +29,27 @@ public final class NodeConfig implements Cloneable {
 
     /** The node's id, unsigned. */
     public long id() {
-        return id;
+        return settings.id;
     }
 
     /** The group that the node is a member of. */
     public long group() {
-        return group;
+        return settings.group;
     }
 
     /** The length of a tick. */
     public long tickNanos() {
-        return tickNanos;
+        return settings.tickNanos;
     }
 
     /** The number of ticks in an election timeout. */
     public int electionTicks() {
-        return electionTicks;
-    }
-
-    private void check() {
-        positive("tickNanos", tickNanos);
-        positive("maxSizePerMessage", maxSizePerMessage);
-        positive("maxApplyingBytes", maxApplyingBytes);
-        positive("maxUncommittedBytes", maxUncommittedBytes);
-        positive("maxProposalBytes", maxProposalBytes);
-        positive("maxInboundBytes", maxInboundBytes);
-        positive("maxBatchBytes", maxBatchBytes);
-        positive("snapshotEntries", snapshotEntries);
-        positive("snapshotBytes", snapshotBytes);
-        positive("keptSnapshots", keptSnapshots);
-        positive("logCacheBytes", logCacheBytes);
-        positive("heartbeatTicks", heartbeatTicks);
-        positive("maxInflightMessages", maxInflightMessages);
-        rule(
-                electionTicks > heartbeatTicks,
-                "electionTicks",
-                electionTicks,
-                "must be greater than heartbeatTicks " + heartbeatTicks);
-        rule(
-                maxInflightBytes >= maxSizePerMessage,
-                "maxInflightBytes",
-                maxInflightBytes,
-                "must be at least maxSizePerMessage " + maxSizePerMessage);
-        rule(
-                maxPendingBytes >= (long) maxProposalBytes + Request.OVERHEAD_BYTES,
-                "maxPendingBytes",
-                maxPendingBytes,
-                "must be at least maxProposalBytes " + maxProposalBytes + " and " + Request.OVERHEAD_BYTES);
-        capacity("requestCapacity", requestCapacity);
-        capacity("inboundCapacity", inboundCapacity);
-        capacity("maxOutstandingWrites", maxOutstandingWrites);
-        rule(snapshotGrowthPercent >= 0, "snapshotGrowthPercent", snapshotGrowthPercent, "must not be negative");
-        rule(snapshotIntervalNanos >= 0, "snapshotIntervalNanos", snapshotIntervalNanos, "must not be negative");
-        rule(catchUpEntries >= 0, "catchUpEntries", catchUpEntries, "must not be negative");
-        rule(id != 0, "id", id, "must not be 0");
-        rule(firstLeader == RawNode.NONE || firstLeader != id, "firstLeader", firstLeader, "must be another node");
-        rule(
-                bootstrap.isEmpty() || initialConfiguration.equals(ConfState.EMPTY),
-                "bootstrap",
-                bootstrap.size(),
-                "first members must not be given with an initialConfiguration");
-    }
-
-    private static void positive(String field, long value) {
-        rule(value > 0, field, value, "must be greater than 0");
-    }
-
-    private static void capacity(String field, int value) {
-        rule(value >= 2 && value <= 1 << 24, field, value, "must be between 2 and " + (1 << 24));
-    }
-
-    private static void rule(boolean holds, String field, long value, String rule) {
-        if (!holds) {
-            throw new IllegalArgumentException(field + ": " + value + " " + rule);
-        }
+        return settings.electionTicks;
     }
 
     /** Collects the values. Each method's text says the rule that {@link #build} checks. */
     public static final class Builder {
-        private final NodeConfig config = new NodeConfig();
+        private final NodeSettings settings = new NodeSettings();
         private boolean catchUpEntriesGiven;
         private boolean keptSnapshotsGiven;
 
@@ -169,43 +57,43 @@ public final class NodeConfig implements Cloneable {
 
         /** The group that the node is a member of; names it in the log, the snapshots and messages. Default 0. */
         public Builder group(long value) {
-            config.group = value;
+            settings.group = value;
             return this;
         }
 
         /** The node's id, unsigned: neither 0 nor one of the core's thread ids. */
         public Builder id(long value) {
-            config.id = value;
+            settings.id = value;
             return this;
         }
 
         /** The length of a tick, the unit of elections and heartbeats. Greater than 0, default 100 ms. */
         public Builder tickNanos(long value) {
-            config.tickNanos = value;
+            settings.tickNanos = value;
             return this;
         }
 
         /** How many ticks a follower waits for its leader. More than {@link #heartbeatTicks}, default 10. */
         public Builder electionTicks(int value) {
-            config.electionTicks = value;
+            settings.electionTicks = value;
             return this;
         }
 
         /** How many ticks lie between two heartbeats. Greater than 0, default 1. */
         public Builder heartbeatTicks(int value) {
-            config.heartbeatTicks = value;
+            settings.heartbeatTicks = value;
             return this;
         }
 
         /** Whether the node asks for pre-votes before an election (thesis §9.6). Default true. */
         public Builder preVote(boolean value) {
-            config.preVote = value;
+            settings.preVote = value;
             return this;
         }
 
         /** Whether a leader that does not hear from a quorum steps down. Default true. */
         public Builder checkQuorum(boolean value) {
-            config.checkQuorum = value;
+            settings.checkQuorum = value;
             return this;
         }
 
@@ -214,7 +102,7 @@ public final class NodeConfig implements Cloneable {
          * that a configuration change is committed. Peers without this option ignore it. Default false.
          */
         public Builder shareCommit(boolean value) {
-            config.shareCommit = value;
+            settings.shareCommit = value;
             return this;
         }
 
@@ -225,37 +113,37 @@ public final class NodeConfig implements Cloneable {
          * without this option return unread. Default false.
          */
         public Builder fastFailover(boolean value) {
-            config.fastFailover = value;
+            settings.fastFailover = value;
             return this;
         }
 
         /** Whether a leader that is removed or made a learner steps down. Default true. */
         public Builder stepDownOnRemoval(boolean value) {
-            config.stepDownOnRemoval = value;
+            settings.stepDownOnRemoval = value;
             return this;
         }
 
         /** How many bytes of entries a message carries at most; one entry always goes. Greater than 0, default 1 MiB. */
         public Builder maxSizePerMessage(long value) {
-            config.maxSizePerMessage = value;
+            settings.maxSizePerMessage = value;
             return this;
         }
 
         /** How many appends may be on their way to a follower. Greater than 0, default 256. */
         public Builder maxInflightMessages(int value) {
-            config.maxInflightMessages = value;
+            settings.maxInflightMessages = value;
             return this;
         }
 
         /** How many bytes may be on their way to a follower. At least {@link #maxSizePerMessage}, default 64 MiB. */
         public Builder maxInflightBytes(long value) {
-            config.maxInflightBytes = value;
+            settings.maxInflightBytes = value;
             return this;
         }
 
         /** How many bytes of committed entries may wait for the state machine. Greater than 0, default 4 MiB. */
         public Builder maxApplyingBytes(long value) {
-            config.maxApplyingBytes = value;
+            settings.maxApplyingBytes = value;
             return this;
         }
 
@@ -264,7 +152,7 @@ public final class NodeConfig implements Cloneable {
          * default 64 MiB.
          */
         public Builder maxUncommittedBytes(long value) {
-            config.maxUncommittedBytes = value;
+            settings.maxUncommittedBytes = value;
             return this;
         }
 
@@ -274,13 +162,13 @@ public final class NodeConfig implements Cloneable {
          * follower. Default 1 MiB.
          */
         public Builder maxProposalBytes(int value) {
-            config.maxProposalBytes = value;
+            settings.maxProposalBytes = value;
             return this;
         }
 
         /** How many requests may wait for the loop. At least 2, default 65,536. Rounded up to a power of two. */
         public Builder requestCapacity(int value) {
-            config.requestCapacity = value;
+            settings.requestCapacity = value;
             return this;
         }
 
@@ -289,7 +177,7 @@ public final class NodeConfig implements Cloneable {
          * #maxProposalBytes} and those 128, default 64 MiB.
          */
         public Builder maxPendingBytes(long value) {
-            config.maxPendingBytes = value;
+            settings.maxPendingBytes = value;
             return this;
         }
 
@@ -298,19 +186,19 @@ public final class NodeConfig implements Cloneable {
          * transfer, against a log that ends in a later term, or while this node could not serve as a leader. Default 0.
          */
         public Builder priority(long value) {
-            config.priority = value;
+            settings.priority = value;
             return this;
         }
 
         /** How many messages may wait for the loop. At least 2, default 65,536. Rounded up to a power of two. */
         public Builder inboundCapacity(int value) {
-            config.inboundCapacity = value;
+            settings.inboundCapacity = value;
             return this;
         }
 
         /** How many bytes of messages may wait for the loop; one always may. Greater than 0, default 64 MiB. */
         public Builder maxInboundBytes(long value) {
-            config.maxInboundBytes = value;
+            settings.maxInboundBytes = value;
             return this;
         }
 
@@ -319,7 +207,7 @@ public final class NodeConfig implements Cloneable {
          * Greater than 0, default 8 MiB.
          */
         public Builder maxBatchBytes(long value) {
-            config.maxBatchBytes = value;
+            settings.maxBatchBytes = value;
             return this;
         }
 
@@ -329,21 +217,21 @@ public final class NodeConfig implements Cloneable {
          * its process were stopped, until the disk has caught up. At least 2, default 4,096.
          */
         public Builder maxOutstandingWrites(int value) {
-            config.maxOutstandingWrites = value;
+            settings.maxOutstandingWrites = value;
             return this;
         }
 
         /** After how many applied entries a snapshot is taken. Greater than 0, default 50,000. */
         public Builder snapshotEntries(long value) {
-            config.snapshotEntries = value;
-            config.snapshotEntriesGiven = true;
+            settings.snapshotEntries = value;
+            settings.snapshotEntriesGiven = true;
             return this;
         }
 
         /** After how many bytes of applied entries a snapshot is taken. Greater than 0, default 64 MiB. */
         public Builder snapshotBytes(long value) {
-            config.snapshotBytes = value;
-            config.snapshotBytesGiven = true;
+            settings.snapshotBytes = value;
+            settings.snapshotBytesGiven = true;
             return this;
         }
 
@@ -354,8 +242,8 @@ public final class NodeConfig implements Cloneable {
          * to a {@link #snapshotEntries} or {@link #snapshotBytes} that is set.
          */
         public Builder snapshotGrowthPercent(int value) {
-            config.snapshotGrowthPercent = value;
-            config.snapshotGrowthGiven = true;
+            settings.snapshotGrowthPercent = value;
+            settings.snapshotGrowthGiven = true;
             return this;
         }
 
@@ -365,7 +253,7 @@ public final class NodeConfig implements Cloneable {
          * quiet node need not write.
          */
         public Builder snapshotIntervalNanos(long value) {
-            config.snapshotIntervalNanos = value;
+            settings.snapshotIntervalNanos = value;
             return this;
         }
 
@@ -378,7 +266,7 @@ public final class NodeConfig implements Cloneable {
          * leader for 30 election timeouts after the transfer, at most eight times {@link #snapshotBytes} stay for it.
          */
         public Builder catchUpEntries(int value) {
-            config.catchUpEntries = value;
+            settings.catchUpEntries = value;
             catchUpEntriesGiven = true;
             return this;
         }
@@ -389,14 +277,14 @@ public final class NodeConfig implements Cloneable {
          * than 0. The default is up to 32 MiB while a follower or the state machine lags, and about 2 MiB otherwise.
          */
         public Builder logCacheBytes(long value) {
-            config.logCacheBytes = value;
-            config.usedLogCacheBytes = value;
+            settings.logCacheBytes = value;
+            settings.usedLogCacheBytes = value;
             return this;
         }
 
         /** How many snapshots are kept. Greater than 0, default 2. */
         public Builder keptSnapshots(int value) {
-            config.keptSnapshots = value;
+            settings.keptSnapshots = value;
             keptSnapshotsGiven = true;
             return this;
         }
@@ -408,7 +296,7 @@ public final class NodeConfig implements Cloneable {
          * #catchUpEntries} has no limit but {@link #snapshotBytes}. Default false.
          */
         public Builder checkpoints(boolean value) {
-            config.checkpoints = value;
+            settings.checkpoints = value;
             return this;
         }
 
@@ -417,7 +305,7 @@ public final class NodeConfig implements Cloneable {
          * them a node with an empty log waits to be added by others. Default none.
          */
         public Builder bootstrap(List<Bootstrap.Peer> value) {
-            config.bootstrap = List.copyOf(value);
+            settings.bootstrap = List.copyOf(value);
             return this;
         }
 
@@ -427,7 +315,7 @@ public final class NodeConfig implements Cloneable {
          * does not hold it. Default none.
          */
         public Builder initialConfiguration(ConfState value) {
-            config.initialConfiguration = value;
+            settings.initialConfiguration = value;
             return this;
         }
 
@@ -437,7 +325,7 @@ public final class NodeConfig implements Cloneable {
          * Default {@link RawNode#NONE}: nobody does. Must not be the node itself, which asks.
          */
         public Builder firstLeader(long value) {
-            config.firstLeader = value;
+            settings.firstLeader = value;
             return this;
         }
 
@@ -446,13 +334,13 @@ public final class NodeConfig implements Cloneable {
          * its DEBUG is TRACE: it has lines of that level for each write.
          */
         public Builder logger(RaftLogger value) {
-            config.logger = value;
+            settings.logger = value;
             return this;
         }
 
         /** Hears the core's events, on the loop. Default {@link RaftObserver#NONE}. */
         public Builder observer(RaftObserver value) {
-            config.observer = value;
+            settings.observer = value;
             return this;
         }
 
@@ -461,8 +349,8 @@ public final class NodeConfig implements Cloneable {
          * the log itself does, the log tells. Default {@link StorageObserver#NONE}.
          */
         public Builder storageObserver(StorageObserver value, Clock clock) {
-            config.storageObserver = value;
-            config.storageClock = clock;
+            settings.storageObserver = value;
+            settings.storageClock = clock;
             return this;
         }
 
@@ -472,13 +360,13 @@ public final class NodeConfig implements Cloneable {
          * faster may run up to a third faster than the other. Null, the default, is none: such reads are as any other.
          */
         public Builder clock(@Nullable Clock value) {
-            config.clock = value;
+            settings.clock = value;
             return this;
         }
 
         /** Sends and gets notes that travel with heartbeats. Default {@link HeartbeatNotes#NONE}. */
         public Builder heartbeatNotes(HeartbeatNotes value) {
-            config.heartbeatNotes = value;
+            settings.heartbeatNotes = value;
             return this;
         }
 
@@ -488,14 +376,14 @@ public final class NodeConfig implements Cloneable {
          * @throws IllegalArgumentException naming the field, the value and the rule
          */
         public NodeConfig build() {
-            config.check();
-            NodeConfig built = config.copy();
+            settings.check();
+            NodeSettings built = settings.copy();
             if (built.checkpoints) {
                 built.snapshotEntries = built.snapshotEntriesGiven ? built.snapshotEntries : 250_000;
                 built.catchUpEntries = catchUpEntriesGiven ? built.catchUpEntries : Integer.MAX_VALUE;
                 built.keptSnapshots = keptSnapshotsGiven ? built.keptSnapshots : 1;
             }
-            return built;
+            return new NodeConfig(built);
         }
     }
 }

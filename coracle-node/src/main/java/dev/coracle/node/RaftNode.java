@@ -1,5 +1,27 @@
 package dev.coracle.node;
 
+import dev.coracle.node.internal.apply.Applier;
+import dev.coracle.node.internal.apply.ApplierQueue;
+import dev.coracle.node.internal.base.CoreEventForwarder;
+import dev.coracle.node.internal.base.Failures;
+import dev.coracle.node.internal.base.Lifecycle;
+import dev.coracle.node.internal.base.NodeAgent;
+import dev.coracle.node.internal.base.NodeSettings;
+import dev.coracle.node.internal.loop.Loop;
+import dev.coracle.node.internal.message.Inbox;
+import dev.coracle.node.internal.request.Request;
+import dev.coracle.node.internal.request.RequestQueue;
+import dev.coracle.node.internal.snapshot.SnapshotCleanup;
+import dev.coracle.node.internal.snapshot.SnapshotWriter;
+import dev.coracle.node.internal.storage.EntryReader;
+import dev.coracle.node.internal.storage.Recovery;
+import dev.coracle.node.internal.storage.StorageWriter;
+import dev.coracle.node.internal.storage.StoredLog;
+import dev.coracle.node.internal.work.ApplyWork;
+import dev.coracle.node.internal.work.Channels;
+import dev.coracle.node.internal.work.FetchWork;
+import dev.coracle.node.internal.work.SnapshotWork;
+import dev.coracle.node.internal.work.WriteWork;
 import dev.coracle.node.transport.Burst;
 import dev.coracle.raft.Check;
 import dev.coracle.raft.ConfChange;
@@ -29,9 +51,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A broken invariant, a failure of the storage and an exception out of the state machine stop the node for good.
  */
 public final class RaftNode implements AutoCloseable {
-    private final NodeConfig config;
+    private final NodeSettings settings;
     private final ConfChangeCodec codec;
-    private final boolean newerChanges;
+    private final boolean supportsConfChangeV2;
     private final Lifecycle lifecycle;
     private final RequestQueue requests;
     private final Inbox inbox;
@@ -70,60 +92,63 @@ public final class RaftNode implements AutoCloseable {
             StateMachine stateMachine,
             RandomSource random,
             ConfChangeCodec codec) {
-        if (config.maxProposalBytes > log.maxEntryBytes()) {
-            throw new IllegalArgumentException("maxProposalBytes: " + config.maxProposalBytes
+        settings = config.settings;
+        if (settings.maxProposalBytes > log.maxEntryBytes()) {
+            throw new IllegalArgumentException("maxProposalBytes: " + settings.maxProposalBytes
                     + " must not exceed the maxEntryBytes of the log, " + log.maxEntryBytes());
         }
-        this.config = config;
         this.codec = codec;
-        newerChanges = transport.takesNewerChanges();
-        lifecycle = new Lifecycle(config.id);
-        requests = new RequestQueue(config.requestCapacity, config.maxPendingBytes, lifecycle);
-        inbox = new Inbox(config, lifecycle);
+        supportsConfChangeV2 = transport.takesNewerChanges();
+        lifecycle = new Lifecycle(settings.id);
+        requests = new RequestQueue(settings.requestCapacity, settings.maxPendingBytes, lifecycle);
+        inbox = new Inbox(settings, lifecycle);
 
         var fetches = new SpscAtomicArrayQueue<FetchWork>(StoredLog.FETCH_CAPACITY);
         var fetched = new SpscAtomicArrayQueue<FetchWork>(StoredLog.FETCH_CAPACITY);
-        entryReader = new EntryReader(config, log, fetches, fetched, lifecycle, this::wakeLoop);
-        StoredLog stored = Recovery.recover(config, log, fetches, entryReader::wake, lifecycle);
-        SnapshotCleanup cleanup = new SnapshotCleanup(config);
+        entryReader = new EntryReader(settings, log, fetches, fetched, lifecycle, this::wakeLoop);
+        StoredLog stored = Recovery.recover(settings, log, fetches, entryReader::wake, lifecycle);
+        SnapshotCleanup cleanup = new SnapshotCleanup(settings);
         try {
-            cleanup.recover(snapshots, config.group, stored);
+            cleanup.recover(snapshots, settings.group, stored);
         } catch (StorageException e) {
             lifecycle.fail(e);
         }
-        RawNode raw = new RawNode(coreConfig(config, stored, random, codec));
-        if (!config.bootstrap.isEmpty() && stored.lastIndex() == 0) {
-            raw.bootstrap(config.bootstrap);
+        RawNode core = new RawNode(coreConfig(settings, stored, random, codec));
+        if (!settings.bootstrap.isEmpty() && stored.lastIndex() == 0) {
+            core.bootstrap(settings.bootstrap);
         }
 
-        var writes = new SpscAtomicArrayQueue<WriteWork>(config.maxOutstandingWrites + 1);
-        var written = new SpscAtomicArrayQueue<WriteWork>(config.maxOutstandingWrites + 1);
+        var writes = new SpscAtomicArrayQueue<WriteWork>(settings.maxOutstandingWrites + 1);
+        var written = new SpscAtomicArrayQueue<WriteWork>(settings.maxOutstandingWrites + 1);
         var work = new SpscAtomicArrayQueue<ApplyWork>(ApplierQueue.CAPACITY);
         var done = new SpscAtomicArrayQueue<ApplyWork>(ApplierQueue.CAPACITY);
         var snapshotWork = new SpscAtomicArrayQueue<SnapshotWork>(8);
-        var snapshotsWritten = new SpscAtomicArrayQueue<SnapshotWork.Result>(4);
-        AtomicLong releasable = new AtomicLong();
-        storageWriter = new StorageWriter(config, log, writes, written, releasable, lifecycle, this::helpLoop);
-        applier = new Applier(config, stateMachine, snapshots, work, done, lifecycle, this::helpLoop);
+        var snapshotResults = new SpscAtomicArrayQueue<SnapshotWork.Result>(4);
+        AtomicLong releasableIndex = new AtomicLong();
+        storageWriter = new StorageWriter(settings, log, writes, written, releasableIndex, lifecycle, this::helpLoop);
+        applier = new Applier(
+                settings, stateMachine, snapshots, work, done, lifecycle, this::helpLoop, RestoreException::new);
         snapshotWriter =
-                new SnapshotWriter(config, snapshots, snapshotWork, snapshotsWritten, lifecycle, this::wakeLoop);
-        Loop.Channels channels = new Loop.Channels(
+                new SnapshotWriter(settings, snapshots, snapshotWork, snapshotResults, lifecycle, this::wakeLoop);
+        Channels channels = new Channels(
                 writes,
                 written,
-                releasable,
+                releasableIndex,
                 storageWriter::wake,
                 work,
                 done,
                 applier::wake,
                 snapshotWork,
-                snapshotsWritten,
+                snapshotResults,
                 snapshotWriter::wake,
                 fetched);
         loop = new Loop(
-                config,
-                raw,
+                settings,
+                core,
                 stored,
                 log,
+                snapshots,
+                stateMachine,
                 codec,
                 transport,
                 random,
@@ -132,10 +157,6 @@ public final class RaftNode implements AutoCloseable {
                 channels,
                 applier.activity(),
                 cleanup,
-                () -> snapshots.takeDemandForRoom(config.group),
-                stateMachine::reserveSnapshot,
-                stateMachine::snapshotFileBytes,
-                stateMachine::snapshotFault,
                 lifecycle);
         inbox.onWork(loop::wake, loop::help);
         housekeeping = new Housekeeping(log.housekeeping(), lifecycle);
@@ -150,31 +171,31 @@ public final class RaftNode implements AutoCloseable {
     }
 
     private static RaftConfig coreConfig(
-            NodeConfig config, StoredLog stored, RandomSource random, ConfChangeCodec codec) {
+            NodeSettings settings, StoredLog stored, RandomSource random, ConfChangeCodec codec) {
         return RaftConfig.builder()
-                .id(config.id)
-                .electionTicks(config.electionTicks)
-                .heartbeatTicks(config.heartbeatTicks)
+                .id(settings.id)
+                .electionTicks(settings.electionTicks)
+                .heartbeatTicks(settings.heartbeatTicks)
                 .storage(stored)
                 .codec(codec)
                 .random(random)
                 .applied(stored.firstIndex() - 1)
                 .asyncStorageWrites(true)
                 .votesWaitForStorage(true)
-                .maxSizePerMessage(config.maxSizePerMessage)
-                .maxCommittedSizePerReady(config.maxApplyingBytes)
-                .maxUncommittedSize(config.maxUncommittedBytes)
-                .maxInflightMessages(config.maxInflightMessages)
-                .maxInflightBytes(config.maxInflightBytes)
-                .checkQuorum(config.checkQuorum)
-                .shareCommit(config.shareCommit)
-                .preVote(config.preVote)
+                .maxSizePerMessage(settings.maxSizePerMessage)
+                .maxCommittedSizePerReady(settings.maxApplyingBytes)
+                .maxUncommittedSize(settings.maxUncommittedBytes)
+                .maxInflightMessages(settings.maxInflightMessages)
+                .maxInflightBytes(settings.maxInflightBytes)
+                .checkQuorum(settings.checkQuorum)
+                .shareCommit(settings.shareCommit)
+                .preVote(settings.preVote)
                 .readOnlyOption(ReadOnlyOption.SAFE)
                 .disableProposalForwarding(true)
-                .stepDownOnRemoval(config.stepDownOnRemoval)
-                .priority(config.priority)
-                .logger(config.logger)
-                .observer(new CoreEvents(config.observer))
+                .stepDownOnRemoval(settings.stepDownOnRemoval)
+                .priority(settings.priority)
+                .logger(settings.logger)
+                .observer(new CoreEventForwarder(settings.observer))
                 .build();
     }
 
@@ -193,7 +214,7 @@ public final class RaftNode implements AutoCloseable {
 
     /** The node's id. */
     public long id() {
-        return config.id;
+        return settings.id;
     }
 
     /**
@@ -248,10 +269,10 @@ public final class RaftNode implements AutoCloseable {
 
     /** No log need take what is longer. */
     private boolean fits(String what, int bytes, Reply<?> reply) {
-        if (bytes > config.maxProposalBytes) {
-            reply.failed(Failure.of(
+        if (bytes > settings.maxProposalBytes) {
+            reply.failed(Failures.of(
                     Failure.Kind.TOO_LARGE,
-                    what + ": " + bytes + " bytes, must not exceed maxProposalBytes " + config.maxProposalBytes));
+                    what + ": " + bytes + " bytes, must not exceed maxProposalBytes " + settings.maxProposalBytes));
             return false;
         }
         return true;
@@ -288,8 +309,8 @@ public final class RaftNode implements AutoCloseable {
             @Nullable ConfState expected,
             long deadlineNanos,
             Reply<ConfState> reply) {
-        if (!newerChanges) {
-            reply.failed(Failure.of(
+        if (!supportsConfChangeV2) {
+            reply.failed(Failures.of(
                     Failure.Kind.REFUSED_CONFIG,
                     "change: members of this cluster may ignore the newer form; only the older one, which changes one"
                             + " member, may be proposed"));
@@ -453,7 +474,7 @@ public final class RaftNode implements AutoCloseable {
         }
 
         @Override
-        int turn(long nowNanos) {
+        protected int turn(long nowNanos) {
             return agent.doWork(nowNanos);
         }
 

@@ -75,7 +75,7 @@ class AgentRunnerTest {
     }
 
     @Test
-    void closingWakesASleeperAndGivesItOneMoreTurn() {
+    void closingWakesASleepingAgentForOneMoreTurn() {
         AtomicLong turnsAfterClose = new AtomicLong();
         CountDownLatch idle = new CountDownLatch(1);
         boolean[] closing = new boolean[1];
@@ -101,7 +101,7 @@ class AgentRunnerTest {
     }
 
     @Test
-    void whatAnAgentThrowsIsReportedAndEndsItsThread() throws InterruptedException {
+    void anAgentsExceptionIsReportedAndEndsItsThread() throws InterruptedException {
         CountDownLatch reported = new CountDownLatch(1);
         AtomicReference<Throwable> cause = new AtomicReference<>();
         TestAgent agent = new TestAgent() {
@@ -255,7 +255,7 @@ class AgentRunnerTest {
     }
 
     @Test
-    void whatAnAgentThrowsAtAHelperIsReportedByItsThreadWhichEnds() throws InterruptedException {
+    void anExceptionOnAHelperThreadIsReportedByTheAgentsThreadWhichThenEnds() throws InterruptedException {
         CountDownLatch reported = new CountDownLatch(1);
         AtomicReference<Throwable> cause = new AtomicReference<>();
         Thread helper = Thread.currentThread();
@@ -280,7 +280,7 @@ class AgentRunnerTest {
     }
 
     @Test
-    void anAgentMayEndItsRunnerWhoeverRunsIt() {
+    void anAgentCanCloseItsRunnerFromItsOwnThreadOrAHelperThread() {
         Thread helper = Thread.currentThread();
         AtomicReference<AgentRunner> itself = new AtomicReference<>();
         AtomicBoolean closedByHelper = new AtomicBoolean();
@@ -303,7 +303,7 @@ class AgentRunnerTest {
     }
 
     @Test
-    void anInterruptIsForgottenBeforeTheNextTurn() {
+    void theInterruptFlagIsClearedBeforeTheNextTurn() {
         CountDownLatch turns = new CountDownLatch(100);
         AtomicBoolean interrupted = new AtomicBoolean();
         TestAgent agent = new TestAgent() {

@@ -67,7 +67,7 @@ class DirectoriesTest {
     }
 
     @Test
-    void whatWasSetAsideIsNeitherOverwrittenNorDeleted() throws IOException {
+    void filesThatWereSetAsideAreNeitherOverwrittenNorDeleted() throws IOException {
         Path wal = volume(root.resolve("wal"));
         Disk mounted = mountedAt(wal, Integer.MAX_VALUE);
         Directories.setAside(mounted, wal, root.resolve("wal.left-2"), ".left-2");

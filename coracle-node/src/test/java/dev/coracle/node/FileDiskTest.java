@@ -41,7 +41,7 @@ final class FileDiskTest {
     }
 
     @Test
-    void cutsAndExtendsWithZeros() throws IOException {
+    void truncateShortensAFileOrExtendsItWithZeros() throws IOException {
         try (DiskFile file = disk.open(root.resolve("a"), Mode.CREATE_NEW)) {
             file.write(ByteBuffer.wrap(new byte[] {1, 2, 3, 4}), 0);
             file.truncate(2);
@@ -54,7 +54,7 @@ final class FileDiskTest {
     }
 
     @Test
-    void modesSayWhetherAFileMustBeThere() throws IOException {
+    void theOpenModeDecidesWhetherAFileMustExist() throws IOException {
         Path path = root.resolve("a");
         assertThatThrownBy(() -> disk.open(path, Mode.READ)).isInstanceOf(NoSuchFileException.class);
         assertThatThrownBy(() -> disk.open(path, Mode.WRITE)).isInstanceOf(NoSuchFileException.class);
@@ -68,7 +68,7 @@ final class FileDiskTest {
     }
 
     @Test
-    void namesAreListedSortedAndChanged() throws IOException {
+    void filesAreListedInOrderAndCanBeRenamed() throws IOException {
         Path directory = root.resolve("one").resolve("two");
         assertThat(disk.exists(directory)).isFalse();
         disk.createDirectories(directory);
@@ -90,7 +90,7 @@ final class FileDiskTest {
     }
 
     @Test
-    void whatIsCreatedBelongsToTheOwnerAlone() throws IOException {
+    void newFilesAndDirectoriesAreAccessibleOnlyToTheOwner() throws IOException {
         disk.createDirectories(root.resolve("one").resolve("two"));
         Path file = root.resolve("one").resolve("a");
         disk.open(file, Mode.CREATE_OR_TRUNCATE).close();
@@ -139,7 +139,7 @@ final class FileDiskTest {
     }
 
     @Test
-    void aFileThatNobodyClosedKeepsNoLaterOneFromBeingLocked() throws IOException {
+    void aLeakedOpenFileDoesNotPreventLockingALaterFile() throws IOException {
         for (int i = 0; i < 20; i++) {
             Path lost = root.resolve("lost");
             disk.open(lost, Mode.CREATE_NEW);
@@ -154,7 +154,7 @@ final class FileDiskTest {
     }
 
     @Test
-    void aLockThatSomebodyElseInThisProcessHoldsIsNoError() throws IOException {
+    void tryLockReturnsFalseIfOtherCodeInThisProcessHoldsTheLock() throws IOException {
         Path path = root.resolve("a");
         try (DiskFile file = disk.open(path, Mode.CREATE_NEW);
                 FileChannel stranger = FileChannel.open(path, StandardOpenOption.WRITE)) {
@@ -164,7 +164,7 @@ final class FileDiskTest {
     }
 
     @Test
-    void anOpenFileKnowsWhetherANameLeadsToIt() throws IOException {
+    void isAtTellsWhetherAPathStillNamesTheOpenFile() throws IOException {
         Path path = root.resolve("a");
         try (DiskFile file = disk.open(path, Mode.CREATE_NEW)) {
             assertThat(file.isAt(path)).isTrue();
@@ -182,7 +182,7 @@ final class FileDiskTest {
     }
 
     @Test
-    void anErrorInTheMiddleOfADirectoryIsACheckedOne() {
+    void anErrorWhileListingADirectoryIsAnIOException() {
         IOException error = new IOException("Input/output error");
         Iterator<Path> broken = new Iterator<>() {
             @Override
@@ -208,7 +208,7 @@ final class FileDiskTest {
     }
 
     @Test
-    void anInterruptThatForeignCodeLeftClosesNoFile() throws IOException {
+    void aPendingInterruptDoesNotCloseAFile() throws IOException {
         try (DiskFile file = disk.open(root.resolve("a"), Mode.CREATE_NEW)) {
             Thread.currentThread().interrupt();
             file.write(ByteBuffer.wrap(new byte[] {1, 2, 3}), 0);
@@ -225,7 +225,7 @@ final class FileDiskTest {
     }
 
     @Test
-    void aFileSystemThatCountsNoSpaceIsNotFull() throws IOException {
+    void aFileSystemThatReportsNoSizeIsNotFull() throws IOException {
         Path countsNothing = Path.of("/proc");
         assumeThat(countsNothing).exists();
         assertThat(countsNothing.toFile().getTotalSpace()).isZero();
@@ -233,7 +233,7 @@ final class FileDiskTest {
     }
 
     @Test
-    void whatIsMissingIsAnError() throws IOException {
+    void operationsOnMissingPathsFail() throws IOException {
         assertThatThrownBy(() -> disk.usableSpace(root.resolve("missing"))).isInstanceOf(NoSuchFileException.class);
         assertThatThrownBy(() -> disk.list(root.resolve("missing"))).isInstanceOf(NoSuchFileException.class);
         assertThatThrownBy(() -> disk.syncDirectory(root.resolve("missing"))).isInstanceOf(NoSuchFileException.class);

@@ -65,8 +65,8 @@ class NodeConfigTest {
     void theDefaultsAreSafe() {
         NodeConfig config = NodeConfig.builder().id(-5).build();
         assertThat(config.id()).isEqualTo(-5);
-        assertThat(config.preVote).isTrue();
-        assertThat(config.checkQuorum).isTrue();
-        assertThat(config.stepDownOnRemoval).isTrue();
+        assertThat(config.settings.preVote).isTrue();
+        assertThat(config.settings.checkQuorum).isTrue();
+        assertThat(config.settings.stepDownOnRemoval).isTrue();
     }
 }

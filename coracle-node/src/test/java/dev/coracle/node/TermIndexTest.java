@@ -25,14 +25,14 @@ class TermIndexTest {
     }
 
     @Test
-    void entriesFollowTheLastOrReplaceSome() {
+    void entriesMustContinueTheLogOrReplaceASuffix() {
         TermIndex index = new TermIndex(new EntryId(0, 0));
         assertThatThrownBy(() -> index.append(2, 1)).isInstanceOf(Check.BrokenInvariantException.class);
         assertThatThrownBy(() -> index.append(0, 1)).isInstanceOf(Check.BrokenInvariantException.class);
     }
 
     @Test
-    void answersAsATableOfAllTermsWould() {
+    void agreesWithATableOfAllTerms() {
         long seed = 1815;
         System.out.println("TermIndexTest: seed " + seed);
         Random random = new Random(seed);

@@ -17,7 +17,7 @@ public record HostPort(String host, int port) {
     public static final int MOST_PORT = 65_535;
 
     /** The longest name that there is, and a port. */
-    private static final int MOST_CHARACTERS = 259;
+    private static final int MAX_CHARACTERS = 259;
 
     private static final List<String> WILDCARDS = List.of("0.0.0.0", "::", "0:0:0:0:0:0:0:0");
 
@@ -31,9 +31,9 @@ public record HostPort(String host, int port) {
      * @throws IllegalArgumentException if it is none
      */
     public static HostPort parse(String address, String field) {
-        if (address.length() > MOST_CHARACTERS) {
+        if (address.length() > MAX_CHARACTERS) {
             throw new IllegalArgumentException(
-                    field + " of " + address.length() + " characters must have at most " + MOST_CHARACTERS);
+                    field + " of " + address.length() + " characters must have at most " + MAX_CHARACTERS);
         }
         // Addresses are written into files by lines, and into URLs.
         if (address.chars()

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 /** Look-ups beside a name server that does not answer. */
 class HostLookupsTest {
     @Test
-    void aSilentNameIsAskedForOnceAndDelaysNoOtherName() throws Exception {
+    void aHangingLookupIsSharedAndDelaysNoOtherName() throws Exception {
         List<InetAddress> loopback = List.of(InetAddress.getLoopbackAddress());
         CompletableFuture<List<InetAddress>> late = new CompletableFuture<>();
         AtomicInteger asked = new AtomicInteger();

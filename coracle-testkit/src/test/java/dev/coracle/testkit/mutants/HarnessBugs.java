@@ -23,7 +23,7 @@ final class HarnessBugs {
             new Mutant(
                     "writes are answered before they are synced",
                     DURABLE,
-                    "node/StorageWriter.java",
+                    "node/internal/storage/StorageWriter.java",
                     "if (mustSync) {\n            sync();",
                     "if (mustSync && unsyncedBytes > 4_096) {\n            sync();"),
             new Mutant(
@@ -128,13 +128,13 @@ final class HarnessBugs {
             new Mutant(
                     "the log is released before the snapshot's record is written",
                     KEPT,
-                    "node/Loop.java",
+                    "node/internal/snapshot/SnapshotCoordinator.java",
                     "writes.add(snapshot);",
                     "onRecorded(snapshot);"),
             new Mutant(
                     "the log knows a snapshot of what it does not know to be committed",
                     KEPT,
-                    "node/OutstandingWrites.java",
+                    "node/internal/storage/OutstandingWrites.java",
                     "new WriteWork.Record(snapshot, next)",
                     "new WriteWork.Record(snapshot, HardState.EMPTY)"),
             new Mutant(
@@ -146,19 +146,19 @@ final class HarnessBugs {
             new Mutant(
                     "an entry that timed out in the log was certainly not done",
                     ONCE,
-                    "node/OpenRequests.java",
-                    "expiredCount++;\n        boolean inLog = request instanceof Request.OfLog<?> ofLog && ofLog.index() > 0;",
+                    "node/internal/request/OpenRequests.java",
+                    "expiredCount++;\n        boolean inLog = request instanceof Request.Replicated<?> replicated && replicated.index() > 0;",
                     "expiredCount++;\n        boolean inLog = false;"),
             new Mutant(
                     "an entry in the log of a node that stops was certainly not done",
                     ONCE,
-                    "node/OpenRequests.java",
-                    "wheel.forEach(request -> {\n            boolean inLog = request instanceof Request.OfLog<?> ofLog && ofLog.index() > 0;",
+                    "node/internal/request/OpenRequests.java",
+                    "wheel.forEach(request -> {\n            boolean inLog = request instanceof Request.Replicated<?> replicated && replicated.index() > 0;",
                     "wheel.forEach(request -> {\n            boolean inLog = false;"),
             new Mutant(
                     "a request is completed by another leader's entry",
                     ONCE,
-                    "node/PendingProposals.java",
+                    "node/internal/propose/PendingProposals.java",
                     "if (request.term() == term) {",
                     "if (request.term() <= term) {"),
             new Mutant(
@@ -170,9 +170,9 @@ final class HarnessBugs {
             new Mutant(
                     "a leader answers reads without confirming that it leads",
                     READS,
-                    "node/LinearizableReads.java",
-                    "(read.leased && lease.isPossible() ? turnLeaseReads : turnReads).add(read);",
-                    "if (standing.leader() == id) {\n"
+                    "node/internal/read/LinearizableReads.java",
+                    "(read.leased && lease.isEnabled() ? turnLeaseReads : turnReads).add(read);",
+                    "if (nodeState.leader() == id) {\n"
                             + "            applier.add(new ApplyWork.Reads(List.of(read)));\n"
                             + "        } else {\n"
                             + "            turnReads.add(read);\n"
@@ -180,25 +180,25 @@ final class HarnessBugs {
             new Mutant(
                     "a read does not wait until its index is applied",
                     READS,
-                    "node/LinearizableReads.java",
+                    "node/internal/read/LinearizableReads.java",
                     "boolean reached = confirmed.index() <= applier.lastIndex();",
                     "boolean reached = true;"),
             new Mutant(
                     "a snapshot is taken under the index before",
                     SAME,
-                    "node/Applier.java",
+                    "node/internal/apply/Applier.java",
                     "new SnapshotMetadata(appliedIndex, appliedTerm, configuration);",
                     "new SnapshotMetadata(Math.max(1, appliedIndex - 1), appliedTerm, configuration);"),
             new Mutant(
                     "a snapshot is restored under the index before",
                     SAME,
-                    "node/Applier.java",
+                    "node/internal/apply/Applier.java",
                     "appliedIndex = metadata.index();",
                     "appliedIndex = metadata.index() - 1;"),
             new Mutant(
                     "a restored snapshot's configuration is forgotten",
                     SAME,
-                    "node/Applier.java",
+                    "node/internal/apply/Applier.java",
                     "        configuration = metadata.confState();\n",
                     ""),
             new Mutant(
@@ -252,15 +252,15 @@ final class HarnessBugs {
             new Mutant(
                     "requests outlive their deadlines",
                     ENDS,
-                    "node/OpenRequests.java",
+                    "node/internal/request/OpenRequests.java",
                     "        wheel.expire(nowNanos, this::expire);\n",
                     ""),
             new Mutant(
                     "an entry that a snapshot has swallowed is lost",
                     ONCE,
-                    "node/OpenRequests.java",
-                    "Failure.Kind.UNKNOWN,\n                        standing.leader(),\n                        \"a snapshot replaced",
-                    "Failure.Kind.LOST,\n                        standing.leader(),\n                        \"a snapshot replaced"),
+                    "node/internal/request/OpenRequests.java",
+                    "Failure.Kind.UNKNOWN,\n                        nodeState.leader(),\n                        \"a snapshot replaced",
+                    "Failure.Kind.LOST,\n                        nodeState.leader(),\n                        \"a snapshot replaced"),
             new Mutant(
                     "a request whose connection broke was not sent",
                     ONCE,
@@ -270,33 +270,33 @@ final class HarnessBugs {
             new Mutant(
                     "answers to the questions of an earlier run count",
                     READS,
-                    "node/PendingReads.java",
-                    "run = ((long) random.next(1 << 30) << 32) ^ random.next(1 << 30);",
-                    "run = 0;"),
+                    "node/internal/read/PendingReads.java",
+                    "runId = ((long) random.next(1 << 30) << 32) ^ random.next(1 << 30);",
+                    "runId = 0;"),
             new Mutant(
                     "a lease does not end with time, as in a process that is stopped and goes on",
                     READS,
-                    "node/Lease.java",
+                    "node/internal/read/LeaderLease.java",
                     "? 0 : endNanos - clock.nanoTime();",
                     "? 0 : lengthNanos;"),
             new Mutant(
                     "a lease is kept while leadership is handed over",
                     READS,
-                    "node/Lease.java",
+                    "node/internal/read/LeaderLease.java",
                     "        held = false;\n        endedTerm = leaderTerm;\n",
                     ""),
             new Mutant(
                     "a refused connection ends the promise that a lease rests on",
                     READS,
-                    "node/FollowerPromise.java",
-                    "boolean free = waivedTerm == raw.term() && ticks.now() - leasedAtTick >= electionTicks;",
+                    "node/internal/read/NoVotePromise.java",
+                    "boolean free = waivedTerm == core.term() && ticks.now() - leasedAtTick >= electionTicks;",
                     "boolean free = true;\n        leasedAtTick = -electionTicks;"),
             new Mutant(
                     "a leader takes a lease without asking for promises",
                     READS,
-                    "node/LinearizableReads.java",
-                    "lease.mayRestOnRound(nowNanos) ? standing.leadingTerm() : 0;",
-                    "standing.leadingTerm();"),
+                    "node/internal/read/LinearizableReads.java",
+                    "lease.mayUseRound(nowNanos) ? nodeState.leadingTerm() : 0;",
+                    "nodeState.leadingTerm();"),
             new Mutant(
                     "an older version starts after the way back is closed",
                     VERSIONS,
@@ -342,13 +342,13 @@ final class HarnessBugs {
             new Mutant(
                     "a request for a snapshot joins one that was pinned earlier",
                     KEPT,
-                    "node/SnapshotCycle.java",
-                    "request.leastIndex = commit;",
-                    "request.leastIndex = 0;"),
+                    "node/internal/snapshot/SnapshotSchedule.java",
+                    "request.minIndex = commit;",
+                    "request.minIndex = 0;"),
             new Mutant(
                     "recovery trusts a commit index that is two changes behind",
                     KEPT,
-                    "node/Recovery.java",
+                    "node/internal/storage/Recovery.java",
                     "proven = lastChange;",
                     "proven = stored;"),
             new Mutant(
@@ -384,9 +384,9 @@ final class HarnessBugs {
             new Mutant(
                     "a leader stays although its state machine hangs",
                     SERVES,
-                    "node/Loop.java",
-                    "fault == null ? commitWatch.fault() : fault",
-                    "commitWatch.fault()"),
+                    "node/internal/loop/Loop.java",
+                    "fault == null ? commitStalls.fault() : fault",
+                    "commitStalls.fault()"),
             new Mutant(
                     "a query that hangs is repeated at the next leader",
                     HARM,
@@ -453,7 +453,7 @@ final class HarnessBugs {
             new Mutant(
                     "a request whose place was overtaken is lost at once",
                     ONCE,
-                    "node/PendingProposals.java",
+                    "node/internal/propose/PendingProposals.java",
                     "overtaken.add(current.removeLast());",
                     "lost.accept(current.removeLast());"),
             new Mutant(

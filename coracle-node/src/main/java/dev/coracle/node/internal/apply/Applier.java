@@ -1,0 +1,230 @@
+package dev.coracle.node.internal.apply;
+
+import dev.coracle.node.Clock;
+import dev.coracle.node.SnapshotStore;
+import dev.coracle.node.StateMachine;
+import dev.coracle.node.StorageException;
+import dev.coracle.node.StorageObserver;
+import dev.coracle.node.internal.base.ApplicationAgent;
+import dev.coracle.node.internal.base.Lifecycle;
+import dev.coracle.node.internal.base.NodeSettings;
+import dev.coracle.node.internal.request.Request;
+import dev.coracle.node.internal.work.ApplyWork;
+import dev.coracle.node.internal.work.PinnedState;
+import dev.coracle.node.transport.Burst;
+import dev.coracle.raft.Check;
+import dev.coracle.raft.ConfState;
+import dev.coracle.raft.Entry;
+import dev.coracle.raft.EntryType;
+import dev.coracle.raft.SnapshotMetadata;
+import java.io.IOException;
+import java.util.List;
+import java.util.function.BiFunction;
+import org.jctools.queues.atomic.SpscAtomicArrayQueue;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The apply thread's work, and the only user of the state machine: entries, restores, reads and pins in the order in
+ * which the loop queued them.
+ */
+public final class Applier extends ApplicationAgent {
+    /** Results may be large however small their commands are: those of a whole batch could fill the heap. */
+    private static final int MAX_HELD_RESULTS = 8;
+
+    /** How much is done before the loop hears of it. */
+    private static final int TURN_LIMIT = 64;
+
+    private final long group;
+    private final StateMachine stateMachine;
+    private final SnapshotStore snapshots;
+    private final StorageObserver observer;
+    private final Clock clock;
+    private final SpscAtomicArrayQueue<ApplyWork> work;
+    private final SpscAtomicArrayQueue<ApplyWork> finished;
+    private final Runnable wakeLoop;
+    /** Creates the {@code RestoreException} for a snapshot that cannot be restored; its constructor is not public. */
+    private final BiFunction<SnapshotMetadata, Exception, StorageException> restoreFailure;
+
+    private final ApplierActivity activity = new ApplierActivity();
+
+    /** Bursts need real time, so a simulation has none. */
+    private boolean hasRealThread;
+
+    private boolean begun;
+    private boolean ended;
+    private long appliedIndex;
+    private long appliedTerm;
+    private ConfState configuration;
+
+    public Applier(
+            NodeSettings settings,
+            StateMachine stateMachine,
+            SnapshotStore snapshots,
+            SpscAtomicArrayQueue<ApplyWork> work,
+            SpscAtomicArrayQueue<ApplyWork> finished,
+            Lifecycle lifecycle,
+            Runnable wakeLoop,
+            BiFunction<SnapshotMetadata, Exception, StorageException> restoreFailure) {
+        super("apply", lifecycle);
+        this.group = settings.group;
+        this.configuration = settings.initialConfiguration;
+        this.stateMachine = stateMachine;
+        this.snapshots = snapshots;
+        this.observer = settings.storageObserver;
+        this.clock = settings.storageClock;
+        this.work = work;
+        this.finished = finished;
+        this.wakeLoop = wakeLoop;
+        this.restoreFailure = restoreFailure;
+    }
+
+    /** Called before a thread of its own begins to run this agent. */
+    public void onRealThread() {
+        hasRealThread = true;
+    }
+
+    public ApplierActivity activity() {
+        return activity;
+    }
+
+    @Override
+    protected int turn(long nowNanos) throws StorageException {
+        int count = 0;
+        while (count < TURN_LIMIT) {
+            ApplyWork next = work.poll();
+            if (next == null) {
+                break;
+            }
+            activity.enter();
+            perform(next);
+            activity.leave();
+            Check.that(finished.offer(next), "more work came back than was handed out");
+            if (next instanceof ApplyWork.Pin pin && pin.pinned != null && lifecycle.hasStopped()) {
+                // The loop may have looked for pinned states for the last time before this one came.
+                pin.pinned.drop();
+            }
+            count++;
+        }
+        if (count > 0) {
+            wakeLoop.run();
+        }
+        return count;
+    }
+
+    private void perform(ApplyWork next) throws StorageException {
+        // What the state machine did before may have left an interrupt.
+        Thread.interrupted();
+        if (!begun) {
+            begun = true;
+            if (!(next instanceof ApplyWork.Restore)) {
+                begin(ApplierActivity.Step.BEGIN, 0);
+                stateMachine.beginEmpty();
+            }
+        }
+        if (next instanceof ApplyWork.Entries entries) {
+            inBurst(entries.requests == null ? 0 : entries.requests.length, () -> apply(entries));
+        } else if (next instanceof ApplyWork.Reads reads) {
+            inBurst(reads.reads().size(), () -> read(reads.reads()));
+        } else if (next instanceof ApplyWork.Restore restore) {
+            begin(ApplierActivity.Step.RESTORE, restore.snapshot().index());
+            restore(restore.snapshot());
+        } else if (next instanceof ApplyWork.Pin pin) {
+            begin(ApplierActivity.Step.PIN, appliedIndex);
+            pin(pin);
+        }
+    }
+
+    private void inBurst(int items, Runnable work) {
+        Burst.run(hasRealThread ? items : 0, work);
+    }
+
+    private void read(List<Request.Read> reads) {
+        for (Request.Read read : reads) {
+            begin(ApplierActivity.Step.READ, appliedIndex);
+            read.done(appliedIndex);
+        }
+    }
+
+    private void begin(ApplierActivity.Step step, long index) {
+        requireNotAbandoned();
+        activity.begin(step, index);
+    }
+
+    private void apply(ApplyWork.Entries batch) {
+        List<Entry> entries = batch.message.entries();
+        Request.@Nullable Replicated<?> @Nullable [] requests = batch.requests;
+        long begin = clock.nanoTime();
+        int change = 0;
+        int answered = 0;
+        for (int i = 0; i < entries.size(); i++) {
+            if (i - answered == MAX_HELD_RESULTS) {
+                finish(requests, answered, i);
+                answered = i;
+            }
+            Entry entry = entries.get(i);
+            Check.that(entry.index() == appliedIndex + 1, "entry %d comes after %d", entry.index(), appliedIndex);
+            begin(ApplierActivity.Step.APPLY, entry.index());
+            if (entry.type() != EntryType.NORMAL) {
+                noteChange(entry.index(), batch.changes.get(change++));
+            } else if (!entry.isEmpty()) {
+                byte[] data = entry.data();
+                Object result = stateMachine.apply(
+                        entry.index(), entry.term(), data == null ? new byte[0] : data, entry.context());
+                // An interrupt that one command leaves behind must not change what the next one does here.
+                Thread.interrupted();
+                if (requests != null && requests[i] instanceof Request.Proposal proposal) {
+                    proposal.result = result;
+                }
+            }
+            appliedIndex = entry.index();
+            appliedTerm = entry.term();
+        }
+        observer.onApplied(clock.nanoTime() - begin, entries.size());
+        finish(requests, answered, entries.size());
+    }
+
+    private static void finish(Request.@Nullable Replicated<?> @Nullable [] requests, int from, int to) {
+        if (requests != null) {
+            for (int i = from; i < to; i++) {
+                Request.Replicated<?> request = requests[i];
+                if (request != null) {
+                    request.finish();
+                }
+            }
+        }
+    }
+
+    private void noteChange(long index, ApplyWork.Change noted) {
+        if (noted.change() != null) {
+            configuration = noted.configuration();
+            stateMachine.configurationChanged(index, noted.change(), configuration);
+        }
+    }
+
+    private void restore(SnapshotMetadata metadata) throws StorageException {
+        long begin = clock.nanoTime();
+        try (SnapshotStore.Source source = snapshots.open(group, metadata.id())) {
+            stateMachine.restore(metadata, source.data());
+            observer.onSnapshotRestored(clock.nanoTime() - begin, source.size());
+        } catch (IOException | RuntimeException e) {
+            throw e.getCause() instanceof StorageException storage ? storage : restoreFailure.apply(metadata, e);
+        }
+        appliedIndex = metadata.index();
+        appliedTerm = metadata.term();
+        configuration = metadata.confState();
+    }
+
+    private void pin(ApplyWork.Pin pin) {
+        SnapshotMetadata metadata = new SnapshotMetadata(appliedIndex, appliedTerm, configuration);
+        pin.pinned = new PinnedState(metadata, stateMachine.snapshot(metadata));
+    }
+
+    @Override
+    protected int afterStop() {
+        if (!ended) {
+            ended = true;
+            stateMachine.end();
+        }
+        return 0;
+    }
+}

@@ -1,0 +1,487 @@
+package dev.coracle.node.internal.loop;
+
+import dev.coracle.node.LogStore;
+import dev.coracle.node.NodeView;
+import dev.coracle.node.SnapshotStore;
+import dev.coracle.node.StateMachine;
+import dev.coracle.node.StorageObserver;
+import dev.coracle.node.Transport;
+import dev.coracle.node.internal.apply.ApplierActivity;
+import dev.coracle.node.internal.apply.ApplierQueue;
+import dev.coracle.node.internal.apply.ReadsAtIndex;
+import dev.coracle.node.internal.base.Lifecycle;
+import dev.coracle.node.internal.base.NodeAgent;
+import dev.coracle.node.internal.base.NodeSettings;
+import dev.coracle.node.internal.base.NodeState;
+import dev.coracle.node.internal.base.Ticks;
+import dev.coracle.node.internal.health.CommitStallDetector;
+import dev.coracle.node.internal.health.Health;
+import dev.coracle.node.internal.health.PeerMonitor;
+import dev.coracle.node.internal.health.Readiness;
+import dev.coracle.node.internal.leadership.ElectionPolicy;
+import dev.coracle.node.internal.leadership.FastFailover;
+import dev.coracle.node.internal.leadership.LeaderHandover;
+import dev.coracle.node.internal.message.Inbox;
+import dev.coracle.node.internal.message.Outbox;
+import dev.coracle.node.internal.propose.BatchingDelay;
+import dev.coracle.node.internal.propose.CommitHandler;
+import dev.coracle.node.internal.propose.PendingProposals;
+import dev.coracle.node.internal.propose.Proposer;
+import dev.coracle.node.internal.read.LeaderLease;
+import dev.coracle.node.internal.read.LinearizableReads;
+import dev.coracle.node.internal.read.NoVotePromise;
+import dev.coracle.node.internal.request.OpenRequests;
+import dev.coracle.node.internal.request.Request;
+import dev.coracle.node.internal.request.RequestQueue;
+import dev.coracle.node.internal.snapshot.Compaction;
+import dev.coracle.node.internal.snapshot.SnapshotCleanup;
+import dev.coracle.node.internal.snapshot.SnapshotCoordinator;
+import dev.coracle.node.internal.snapshot.SnapshotSchedule;
+import dev.coracle.node.internal.storage.CommittedEntries;
+import dev.coracle.node.internal.storage.OutstandingWrites;
+import dev.coracle.node.internal.storage.StoredLog;
+import dev.coracle.node.internal.work.ApplyWork;
+import dev.coracle.node.internal.work.Channels;
+import dev.coracle.node.internal.work.FetchWork;
+import dev.coracle.node.internal.work.WriteWork;
+import dev.coracle.raft.ConfChangeCodec;
+import dev.coracle.raft.Entry;
+import dev.coracle.raft.HardState;
+import dev.coracle.raft.Message;
+import dev.coracle.raft.RaftObserver;
+import dev.coracle.raft.RandomSource;
+import dev.coracle.raft.RawNode;
+import dev.coracle.raft.ReadState;
+import dev.coracle.raft.Ready;
+import dev.coracle.raft.SnapshotMetadata;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The consensus thread's work, and the only user of the core: time, messages and requests go in, writes, messages and
+ * committed entries come out. No user code runs here but replies, and nothing waits.
+ *
+ * <p>A {@link #turn} reads from top to bottom, and so do the methods that it calls: what the other agents have done, time,
+ * messages, requests, and then what the core wants done. What must be remembered from turn to turn is in the classes of
+ * the fields, each with its invariant.
+ *
+ * <p>The log in memory holds exactly what the storage writer has made durable: it changes when a write comes back, in
+ * the order of the writes, and before the core hears of it.
+ */
+public final class Loop extends NodeAgent {
+    private final long id;
+    private final RaftObserver raftObserver;
+    private final StorageObserver observer;
+    private final RawNode core;
+    private final StoredLog log;
+    private final Channels channels;
+
+    private final NodeState nodeState;
+    private final Ticks ticks;
+
+    private final OutstandingWrites writes;
+    private final ApplierQueue applier;
+    private final OpenRequests openRequests;
+
+    private final LinearizableReads reads;
+    private final ReadsAtIndex readsAtIndex;
+    private final LeaderLease lease;
+
+    private final Health health;
+    private final CommitStallDetector commitStalls;
+    private final PeerMonitor peers;
+    private final Readiness readiness;
+
+    private final ElectionPolicy electionPolicy;
+    private final FastFailover failover;
+    private final LeaderHandover handover;
+
+    private final Outbox outbox;
+    private final SnapshotCoordinator snapshots;
+    private final Compaction compaction;
+    private final BatchingDelay batchingDelay;
+    private final CommitHandler commits;
+
+    private final TransportEvents transportEvents;
+    private final MessageIntake messageIntake;
+    private final RequestIntake requestIntake;
+    private final RequestDispatcher dispatcher;
+    private final StatusReporter statusReporter;
+
+    private volatile Runnable help = this::wake;
+
+    public Loop(
+            NodeSettings settings,
+            RawNode core,
+            StoredLog log,
+            LogStore store,
+            SnapshotStore snapshotStore,
+            StateMachine stateMachine,
+            ConfChangeCodec codec,
+            Transport transport,
+            RandomSource random,
+            Inbox inbox,
+            RequestQueue requestQueue,
+            Channels channels,
+            ApplierActivity activity,
+            SnapshotCleanup cleanup,
+            Lifecycle lifecycle) {
+        super("loop", lifecycle);
+        this.id = settings.id;
+        this.raftObserver = settings.observer;
+        this.observer = settings.storageObserver;
+        this.core = core;
+        this.log = log;
+        this.channels = channels;
+        HardState hardState = log.recoveredState();
+        SnapshotMetadata recovered = log.snapshotMetadata();
+
+        nodeState = new NodeState(hardState, recovered.index(), core.status().configuration());
+        ticks = new Ticks(settings);
+        openRequests = new OpenRequests(settings, nodeState, requestQueue);
+        writes = new OutstandingWrites(settings, hardState, log.storedCommit(), channels, ticks);
+        var committed = new CommittedEntries(writes);
+        applier = new ApplierQueue(channels);
+        readsAtIndex = new ReadsAtIndex(applier);
+
+        lease = new LeaderLease(settings);
+        var promise = new NoVotePromise(settings, core, lease, ticks, hardState.isEmpty());
+        reads = new LinearizableReads(settings, core, nodeState, ticks, lease, applier, random);
+
+        health = new Health(settings, store, writes, applier, activity, stateMachine::snapshotFault);
+        commitStalls = new CommitStallDetector(settings, core, nodeState, log);
+        peers = new PeerMonitor(settings, nodeState);
+        readiness = new Readiness(settings, nodeState, ticks, log, health);
+
+        electionPolicy = new ElectionPolicy(settings, core, log, health);
+        failover = new FastFailover(settings, core, nodeState, promise, health);
+        handover = new LeaderHandover(settings, core, nodeState, ticks, writes, openRequests);
+        outbox = new Outbox(settings, core, transport, writes, lease, promise, peers, failover);
+
+        var schedule = new SnapshotSchedule(settings, recovered);
+        compaction = new Compaction(settings, core, log, store, ticks, channels);
+        snapshots = new SnapshotCoordinator(
+                settings,
+                core,
+                log,
+                store,
+                snapshotStore,
+                stateMachine,
+                channels,
+                writes,
+                applier,
+                openRequests,
+                health,
+                commitStalls,
+                schedule,
+                cleanup,
+                compaction);
+
+        var proposals = new PendingProposals(openRequests::failLost);
+        var proposer = new Proposer(settings, core, store, openRequests, proposals);
+        batchingDelay = new BatchingDelay();
+        commits = new CommitHandler(
+                settings,
+                core,
+                codec,
+                nodeState,
+                committed,
+                applier,
+                openRequests,
+                proposals,
+                batchingDelay,
+                lease,
+                schedule);
+
+        statusReporter = new StatusReporter(
+                core, log, store, nodeState, requestQueue, writes, proposals, schedule, health, readiness, peers);
+        transportEvents = new TransportEvents(settings, core, inbox, nodeState, schedule, commitStalls, failover);
+        messageIntake = new MessageIntake(
+                settings,
+                core,
+                inbox,
+                outbox,
+                nodeState,
+                writes,
+                committed,
+                cleanup,
+                reads,
+                promise,
+                electionPolicy,
+                failover,
+                peers,
+                readiness,
+                transport.takesNewerChanges());
+        requestIntake = new RequestIntake(
+                settings,
+                core,
+                nodeState,
+                requestQueue,
+                openRequests,
+                batchingDelay,
+                applier,
+                readsAtIndex,
+                schedule,
+                promise,
+                handover,
+                statusReporter);
+        dispatcher = new RequestDispatcher(
+                settings, store, nodeState, openRequests, writes, proposals, proposer, batchingDelay, reads, handover);
+
+        if (recovered.index() > 0) {
+            applier.restore(recovered);
+        }
+    }
+
+    public NodeView view() {
+        return nodeState.view();
+    }
+
+    @Override
+    public void onHelp(Runnable newHelp) {
+        help = newHelp;
+    }
+
+    @Override
+    public long restNanos(long nowNanos) {
+        if (lifecycle.hasStopped()) {
+            // After a stop nothing leaves any more, so it must not keep the thread busy.
+            return Long.MAX_VALUE;
+        }
+        return Math.min(
+                outbox.restNanos(nowNanos), Math.min(batchingDelay.restNanos(nowNanos), failover.restNanos(nowNanos)));
+    }
+
+    /** Runs the loop on this thread if nobody else does, and sees to it that it is run otherwise. */
+    public void help() {
+        help.run();
+    }
+
+    @Override
+    protected int turn(long nowNanos) {
+        // Without room for one more write the core must not be asked for work, and so it must not be given any: the
+        // node stands still, as if its process were stopped, and counts the time as passed when it goes on.
+        boolean room = writes.hasRoom();
+        int work = takeWritten(nowNanos) + takeApplied(nowNanos) + snapshots.takeResult();
+        if (room) {
+            work += tick(nowNanos) + takeFetched() + transportEvents.take(nowNanos) + messageIntake.take(nowNanos);
+        }
+        // Also without room, or it would stay due and keep the thread busy. A pre-vote needs no write.
+        failover.advance(nowNanos);
+        work += requestIntake.take(nowNanos) + dispatcher.dispatch(room, nowNanos);
+        work += handleReadies(nowNanos);
+        snapshots.startDueWork(nowNanos);
+        compaction.compact();
+        if (applier.changesMembers()) {
+            // Before the applier hears of it: who is removed shall still be told that it is, and the applier's user may
+            // close the connection.
+            outbox.sendCommitUpdates();
+            outbox.flush();
+        }
+        readsAtIndex.queueReached();
+        // The applier begins while the messages leave.
+        applier.feed();
+        if (outbox.restNanos(nowNanos) == 0) {
+            outbox.sendCommitUpdates();
+        }
+        outbox.flush();
+        openRequests.endTurn(nowNanos);
+        readiness.update();
+        peers.update();
+        nodeState.publish();
+        return work;
+    }
+
+    // ---- what comes back from the other agents
+
+    private int takeWritten(long nowNanos) {
+        int count = 0;
+        WriteWork done = writes.takeDone();
+        while (done != null) {
+            count++;
+            if (done instanceof WriteWork.Append append) {
+                onWritten(append.message(), nowNanos);
+            } else if (done instanceof WriteWork.Record record) {
+                snapshots.onRecorded(record.snapshot());
+            } else {
+                commits.releaseCommitted(nowNanos);
+                reads.queueReached();
+            }
+            done = writes.takeDone();
+        }
+        return count;
+    }
+
+    private void onWritten(Message.StorageAppend message, long nowNanos) {
+        if (!message.snapshot().isEmpty()) {
+            SnapshotMetadata snapshot = message.snapshot().metadata();
+            log.restore(snapshot);
+            commits.onSnapshotInstalled(snapshot);
+            reads.queueReached();
+        }
+        log.append(message.entries());
+        for (Message response : message.responses()) {
+            outbox.deliver(response, nowNanos);
+        }
+    }
+
+    private int takeApplied(long nowNanos) {
+        int count = 0;
+        ApplyWork done = applier.takeDone();
+        while (done != null) {
+            count++;
+            if (done instanceof ApplyWork.Entries entries) {
+                onApplied(entries, nowNanos);
+            } else if (done instanceof ApplyWork.Reads applierReads) {
+                applierReads.reads().forEach(openRequests::forget);
+            } else if (done instanceof ApplyWork.Restore restore) {
+                nodeState.appliedTo(restore.snapshot().index());
+                snapshots.onRestored(restore.snapshot());
+            } else if (done instanceof ApplyWork.Pin pin) {
+                snapshots.onPinned(pin);
+            }
+            done = applier.takeDone();
+        }
+        return count;
+    }
+
+    private void onApplied(ApplyWork.Entries work, long nowNanos) {
+        List<Entry> entries = work.message.entries();
+        nodeState.appliedTo(entries.get(entries.size() - 1).index());
+        compaction.appliedTo(nodeState.applied());
+        Request.@Nullable Replicated<?> @Nullable [] finished = work.requests;
+        if (finished != null) {
+            for (Request.@Nullable Replicated<?> request : finished) {
+                if (request != null) {
+                    openRequests.forget(request);
+                }
+            }
+        }
+        for (Message response : work.message.responses()) {
+            outbox.deliver(response, nowNanos);
+        }
+    }
+
+    private int takeFetched() {
+        int count = 0;
+        FetchWork done = channels.fetched().poll();
+        while (done != null) {
+            count++;
+            core.entriesFetched(log.onFetched(done));
+            done = channels.fetched().poll();
+        }
+        return count;
+    }
+
+    // ---- time
+
+    private int tick(long nowNanos) {
+        int due = ticks.takeDue(nowNanos);
+        if (due == 0) {
+            return 0;
+        }
+        for (int i = 0; i < due; i++) {
+            ticks.increment();
+            peers.tick();
+            health.tick();
+            commitStalls.tick();
+            electionPolicy.tick();
+            if (nodeState.isLeader() || !writes.diskHangs()) {
+                // Else it would campaign, and could not make its vote durable.
+                core.tick();
+            }
+        }
+        snapshots.replaceIfStoreNeedsRoom();
+        writes.addPostponed();
+        handover.check();
+        handover.leaveIfDiskHangs();
+
+        String fault = health.fault();
+        if (fault != null && commitStalls.isStuck()) {
+            handover.stepDownWithoutSuccessor(fault);
+        }
+        handover.offerLeadership(
+                fault == null ? commitStalls.fault() : fault, health.servingFault() == null && !commitStalls.isStuck());
+        reads.dropEnded();
+        statusReporter.sample(nowNanos);
+        return due;
+    }
+
+    // ---- what the core wants done
+
+    private int handleReadies(long nowNanos) {
+        int count = 0;
+        while (writes.hasRoom() && core.hasReady()) {
+            handle(core.ready(), nowNanos);
+            count++;
+        }
+        return count;
+    }
+
+    private void handle(Ready ready, long nowNanos) {
+        if (nodeState.update(ready)) {
+            nodeState.publish();
+            raftObserver.onLeader(nodeState.leader(), nodeState.term());
+        }
+        if (ready.softState() != null) {
+            if (!nodeState.isLeader()) {
+                log.dropFetchedForFollowers();
+                outbox.cancelSnapshots();
+            }
+            if (nodeState.knowsLeader()) {
+                reads.leaderChanged();
+            }
+            handover.check();
+        }
+        List<ReadState> readStates = ready.readStates();
+        for (int i = 0; i < readStates.size(); i++) {
+            reads.onReadState(readStates.get(i));
+        }
+        List<Message> messages = ready.messages();
+        for (int i = 0; i < messages.size(); i++) {
+            Message message = messages.get(i);
+            if (message instanceof Message.StorageAppend append) {
+                if (!append.snapshot().isEmpty()) {
+                    snapshots.onReceived(append.snapshot().metadata());
+                    observer.onSnapshotReceived(nodeState.leader());
+                }
+                if (writes.maybePostpone(append)) {
+                    onWritten(append, nowNanos);
+                } else {
+                    writes.add(append);
+                }
+            } else if (message instanceof Message.StorageApply apply) {
+                commits.onCommitted(apply, nowNanos);
+            } else if (message instanceof Message.InstallSnapshot install) {
+                if (snapshots.approveTransfer(install)) {
+                    outbox.send(install, nowNanos);
+                }
+            } else if (!isForwardedReadIndex(message)) {
+                if (message instanceof Message.TimeoutNow) {
+                    lease.end(message.term());
+                }
+                outbox.send(message, nowNanos);
+            }
+        }
+        reads.queueReached();
+    }
+
+    /** A follower's core passes these on, but a connection speaks for one node. The asker repeats it to the new leader. */
+    private boolean isForwardedReadIndex(Message message) {
+        return message instanceof Message.ReadIndex && message.from() != id;
+    }
+
+    /** Ends every request. */
+    @Override
+    protected int afterStop() {
+        int count = requestIntake.failAll(lifecycle.stoppedFailure());
+        ApplyWork done = applier.takeDone();
+        while (done != null) {
+            if (done instanceof ApplyWork.Pin pin && pin.pinned != null) {
+                pin.pinned.drop();
+            }
+            done = applier.takeDone();
+        }
+        return count;
+    }
+}

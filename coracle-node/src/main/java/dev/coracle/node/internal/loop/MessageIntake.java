@@ -1,0 +1,151 @@
+package dev.coracle.node.internal.loop;
+
+import dev.coracle.node.internal.base.Logging;
+import dev.coracle.node.internal.base.NodeSettings;
+import dev.coracle.node.internal.base.NodeState;
+import dev.coracle.node.internal.health.PeerMonitor;
+import dev.coracle.node.internal.health.Readiness;
+import dev.coracle.node.internal.leadership.ElectionPolicy;
+import dev.coracle.node.internal.leadership.FastFailover;
+import dev.coracle.node.internal.message.Inbox;
+import dev.coracle.node.internal.message.Outbox;
+import dev.coracle.node.internal.read.LeaseWaiver;
+import dev.coracle.node.internal.read.LinearizableReads;
+import dev.coracle.node.internal.read.NoVotePromise;
+import dev.coracle.node.internal.snapshot.SnapshotCleanup;
+import dev.coracle.node.internal.storage.CommittedEntries;
+import dev.coracle.node.internal.storage.OutstandingWrites;
+import dev.coracle.raft.Entry;
+import dev.coracle.raft.EntryType;
+import dev.coracle.raft.Message;
+import dev.coracle.raft.RawNode;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Passes messages from the inbox to the core, except those that the node drops or answers itself. Confined to the loop. */
+final class MessageIntake {
+    /** The maximum number of messages that one turn of the loop takes. */
+    private static final int TURN_LIMIT = 1024;
+
+    private static final Logger LOGGER = LoggerFactory.getLogger(Logging.NAME);
+
+    private final long id;
+    private final RawNode core;
+    private final Inbox inbox;
+    private final Outbox outbox;
+    private final NodeState nodeState;
+    private final OutstandingWrites writes;
+    private final CommittedEntries committed;
+    private final SnapshotCleanup cleanup;
+    private final LinearizableReads reads;
+    private final NoVotePromise promise;
+    private final ElectionPolicy electionPolicy;
+    private final FastFailover failover;
+    private final PeerMonitor peers;
+    private final Readiness readiness;
+    private final boolean supportsConfChangeV2;
+
+    MessageIntake(
+            NodeSettings settings,
+            RawNode core,
+            Inbox inbox,
+            Outbox outbox,
+            NodeState nodeState,
+            OutstandingWrites writes,
+            CommittedEntries committed,
+            SnapshotCleanup cleanup,
+            LinearizableReads reads,
+            NoVotePromise promise,
+            ElectionPolicy electionPolicy,
+            FastFailover failover,
+            PeerMonitor peers,
+            Readiness readiness,
+            boolean supportsConfChangeV2) {
+        this.id = settings.id;
+        this.core = core;
+        this.inbox = inbox;
+        this.outbox = outbox;
+        this.nodeState = nodeState;
+        this.writes = writes;
+        this.committed = committed;
+        this.cleanup = cleanup;
+        this.reads = reads;
+        this.promise = promise;
+        this.electionPolicy = electionPolicy;
+        this.failover = failover;
+        this.peers = peers;
+        this.readiness = readiness;
+        this.supportsConfChangeV2 = supportsConfChangeV2;
+    }
+
+    /** Handles the queued messages, and returns their number. */
+    int take(long nowNanos) {
+        int count = 0;
+        boolean leaderHeard = false;
+        for (int i = 0; i < TURN_LIMIT; i++) {
+            Message message = nextMessage();
+            if (message == null) {
+                break;
+            }
+            count++;
+            peers.received(message, nowNanos);
+            // Dropping an append is safe, and keeps the heartbeats behind it from waiting for the disk.
+            boolean diskBusy = message instanceof Message.Append && !writes.hasRoomForEntries();
+            if (!diskBusy
+                    && !committed.wouldBeOvertakenBy(message)
+                    && !proposesUnsupportedChange(message)
+                    && !isAnsweredFromLease(message, nowNanos)
+                    && !electionPolicy.declines(message)
+                    && !failover.ignores(message)
+                    && !promise.forbidsVote(message)) {
+                core.step(electionPolicy.incoming(LeaseWaiver.removeFrom(message)));
+                failover.received(message);
+                if (promise.maybeRenew(message)) {
+                    leaderHeard = true;
+                    readiness.heard(message);
+                    if (message instanceof Message.Append append) {
+                        nodeState.onLeaderCommit(append.commit());
+                    }
+                }
+            }
+        }
+        if (leaderHeard) {
+            promise.discardElapsedTicks();
+            failover.leaderHeard(nowNanos);
+        }
+        return count;
+    }
+
+    private @Nullable Message nextMessage() {
+        Message snapshot = cleanup.nextMessage(inbox);
+        return snapshot == null ? inbox.poll() : snapshot;
+    }
+
+    /** Answers another node's question from the lease, if there is one. */
+    private boolean isAnsweredFromLease(Message message, long nowNanos) {
+        Message.ReadIndexReply answer = reads.answerFromLease(message);
+        if (answer == null) {
+            return false;
+        }
+        outbox.send(answer, nowNanos);
+        return true;
+    }
+
+    /** What this node would not propose it does not take from others either. */
+    private boolean proposesUnsupportedChange(Message message) {
+        if (supportsConfChangeV2 || !(message instanceof Message.Propose)) {
+            return false;
+        }
+        for (Entry entry : message.entries()) {
+            if (entry.type() == EntryType.CONF_CHANGE_V2) {
+                LOGGER.warn(
+                        "node {} drops a proposal of node {}: members of this cluster may ignore its form",
+                        id,
+                        Long.toUnsignedString(message.from()));
+                return true;
+            }
+        }
+        return false;
+    }
+}

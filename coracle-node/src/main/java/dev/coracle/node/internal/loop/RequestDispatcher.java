@@ -1,0 +1,101 @@
+package dev.coracle.node.internal.loop;
+
+import dev.coracle.node.LogStore;
+import dev.coracle.node.internal.base.NodeSettings;
+import dev.coracle.node.internal.base.NodeState;
+import dev.coracle.node.internal.leadership.LeaderHandover;
+import dev.coracle.node.internal.propose.BatchingDelay;
+import dev.coracle.node.internal.propose.PendingProposals;
+import dev.coracle.node.internal.propose.Proposer;
+import dev.coracle.node.internal.read.LinearizableReads;
+import dev.coracle.node.internal.request.OpenRequests;
+import dev.coracle.node.internal.request.Request;
+import dev.coracle.node.internal.storage.OutstandingWrites;
+
+/** Starts the requests that need a leader: proposals, configuration changes, linearizable reads and leadership transfers. Confined to the loop. */
+final class RequestDispatcher {
+    private final long id;
+    private final LogStore store;
+    private final NodeState nodeState;
+    private final OpenRequests openRequests;
+    private final OutstandingWrites writes;
+    private final PendingProposals proposals;
+    private final Proposer proposer;
+    private final BatchingDelay batchingDelay;
+    private final LinearizableReads reads;
+    private final LeaderHandover handover;
+
+    RequestDispatcher(
+            NodeSettings settings,
+            LogStore store,
+            NodeState nodeState,
+            OpenRequests openRequests,
+            OutstandingWrites writes,
+            PendingProposals proposals,
+            Proposer proposer,
+            BatchingDelay batchingDelay,
+            LinearizableReads reads,
+            LeaderHandover handover) {
+        this.id = settings.id;
+        this.store = store;
+        this.nodeState = nodeState;
+        this.openRequests = openRequests;
+        this.writes = writes;
+        this.proposals = proposals;
+        this.proposer = proposer;
+        this.batchingDelay = batchingDelay;
+        this.reads = reads;
+        this.handover = handover;
+    }
+
+    /**
+     * Starts the waiting requests if a leader is known, as far as the disk and the current batch have room.
+     *
+     * @param room whether the storage writer had room for another write when this turn began
+     * @return the number of requests that no longer wait
+     */
+    int dispatch(boolean room, long nowNanos) {
+        int ready = room && nodeState.isLeader() ? openRequests.waiting().size() : 0;
+        boolean delayProposals = batchingDelay.shouldWait(ready, proposals.size(), nowNanos);
+        if (!room) {
+            return 0;
+        }
+        int count = 0;
+        if (nodeState.knowsLeader()) {
+            count += delayProposals ? 0 : proposeWaiting();
+            count += startWaitingForLeader();
+        }
+        proposer.proposeBatch();
+        reads.requestIndexes();
+        reads.retryUnanswered();
+        return count;
+    }
+
+    private int proposeWaiting() {
+        // Proposals wait for the outcome of an offer, unless a full disk refuses them anyway.
+        boolean held = handover.isOffering() && store.hasSpace();
+        return proposer.proposeWaiting(nodeState.leader(), writes.hasRoomForEntries() && !held);
+    }
+
+    private int startWaitingForLeader() {
+        int count = openRequests.waitingForLeader().size();
+        for (int i = 0; i < count; i++) {
+            Request<?> request = openRequests.waitingForLeader().removeFirst();
+            if (!request.isOpen()) {
+                continue;
+            }
+            if (request instanceof Request.Read read) {
+                reads.add(read);
+            } else if (nodeState.leader() != id) {
+                openRequests.failNotLeader(request, nodeState.leader());
+            } else if (request instanceof Request.Transfer transfer) {
+                // Behind the proposals that are here, which a transfer under way would refuse. Those that find no room
+                // in this turn are refused, for certain not done.
+                proposeWaiting();
+                proposer.proposeBatch();
+                handover.transfer(transfer);
+            }
+        }
+        return count;
+    }
+}

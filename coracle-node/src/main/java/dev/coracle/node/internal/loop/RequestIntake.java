@@ -1,0 +1,138 @@
+package dev.coracle.node.internal.loop;
+
+import dev.coracle.node.Failure;
+import dev.coracle.node.internal.apply.ApplierQueue;
+import dev.coracle.node.internal.apply.ReadsAtIndex;
+import dev.coracle.node.internal.base.Failures;
+import dev.coracle.node.internal.base.NodeSettings;
+import dev.coracle.node.internal.base.NodeState;
+import dev.coracle.node.internal.leadership.LeaderHandover;
+import dev.coracle.node.internal.propose.BatchingDelay;
+import dev.coracle.node.internal.read.NoVotePromise;
+import dev.coracle.node.internal.request.OpenRequests;
+import dev.coracle.node.internal.request.Request;
+import dev.coracle.node.internal.request.RequestQueue;
+import dev.coracle.node.internal.snapshot.SnapshotSchedule;
+import dev.coracle.node.internal.work.ApplyWork;
+import dev.coracle.raft.Check;
+import dev.coracle.raft.ConfState;
+import dev.coracle.raft.RawNode;
+import java.util.List;
+
+/** Takes callers' requests from the request queue. A request that needs a leader is left for the {@link RequestDispatcher}, and any other request is served at once. Confined to the loop. */
+final class RequestIntake {
+    /** The maximum number of requests that one turn of the loop takes. */
+    private static final int TURN_LIMIT = 1024;
+
+    private final long id;
+    private final RawNode core;
+    private final NodeState nodeState;
+    private final RequestQueue requests;
+    private final OpenRequests openRequests;
+    private final BatchingDelay batchingDelay;
+    private final ApplierQueue applier;
+    private final ReadsAtIndex readsAtIndex;
+    private final SnapshotSchedule schedule;
+    private final NoVotePromise promise;
+    private final LeaderHandover handover;
+    private final StatusReporter statusReporter;
+
+    RequestIntake(
+            NodeSettings settings,
+            RawNode core,
+            NodeState nodeState,
+            RequestQueue requests,
+            OpenRequests openRequests,
+            BatchingDelay batchingDelay,
+            ApplierQueue applier,
+            ReadsAtIndex readsAtIndex,
+            SnapshotSchedule schedule,
+            NoVotePromise promise,
+            LeaderHandover handover,
+            StatusReporter statusReporter) {
+        this.id = settings.id;
+        this.core = core;
+        this.nodeState = nodeState;
+        this.requests = requests;
+        this.openRequests = openRequests;
+        this.batchingDelay = batchingDelay;
+        this.applier = applier;
+        this.readsAtIndex = readsAtIndex;
+        this.schedule = schedule;
+        this.promise = promise;
+        this.handover = handover;
+        this.statusReporter = statusReporter;
+    }
+
+    /** Takes the queued requests, and returns their number. */
+    int take(long nowNanos) {
+        int count = 0;
+        while (count < TURN_LIMIT) {
+            Request<?> request = requests.poll();
+            if (request == null) {
+                break;
+            }
+            count++;
+            openRequests.add(request);
+            if (request.deadlineNanos - nowNanos <= 0) {
+                openRequests.fail(
+                        request, Failures.of(Failure.Kind.OVERLOADED, "its deadline passed before its turn came"));
+            } else if (request instanceof Request.Replicated<?> replicated) {
+                replicated.setArrivedNanos(nowNanos);
+                openRequests.waiting().addLast(replicated);
+                batchingDelay.arrived();
+            } else if (request.needsLeader()) {
+                openRequests.waitingForLeader().addLast(request);
+            } else {
+                serve(request, nowNanos);
+            }
+        }
+        return count;
+    }
+
+    /** What needs no leader is served at once. */
+    private void serve(Request<?> request, long nowNanos) {
+        if (request instanceof Request.ReadAt read) {
+            readsAtIndex.add(read);
+        } else if (request instanceof Request.Read read) {
+            applier.add(new ApplyWork.Reads(List.of(read)));
+        } else if (request instanceof Request.TakeSnapshot takeSnapshot) {
+            schedule.await(takeSnapshot, core.committed());
+        } else if (request instanceof Request.AskStatus askStatus) {
+            askStatus.done(statusReporter.status(nowNanos));
+            openRequests.forget(request);
+        } else if (request instanceof Request.Campaign campaign) {
+            // Alone, it has nobody to wait for, unless a leader of the members before still counts on it.
+            boolean bound = promise.isBinding() && (nodeState.knowsLeader() || !isOnlyVoter());
+            if (!bound) {
+                core.campaign();
+            }
+            campaign.done(!bound);
+            openRequests.forget(request);
+        } else if (request instanceof Request.ForgetLeader forgetLeader) {
+            forgetLeader.done(core.forgetLeader().isAccepted());
+            openRequests.forget(request);
+        } else if (request instanceof Request.StepDown stepDown) {
+            handover.stepDown(stepDown);
+        } else {
+            throw Check.unreachable("a request that nobody serves");
+        }
+    }
+
+    private boolean isOnlyVoter() {
+        ConfState configuration = nodeState.configuration();
+        return configuration.voters().equals(List.of(id))
+                && configuration.votersOutgoing().isEmpty();
+    }
+
+    /** Fails all open and queued requests of a stopped node, and returns the number of queued ones. */
+    int failAll(Failure stopped) {
+        openRequests.failAll(stopped);
+        int count = 0;
+        for (Request<?> request = requests.poll(); request != null; request = requests.poll()) {
+            request.fail(stopped);
+            count++;
+        }
+        return count;
+    }
+}

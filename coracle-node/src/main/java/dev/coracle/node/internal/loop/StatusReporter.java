@@ -1,0 +1,86 @@
+package dev.coracle.node.internal.loop;
+
+import dev.coracle.node.LogStore;
+import dev.coracle.node.NodeStatus;
+import dev.coracle.node.Vitals;
+import dev.coracle.node.internal.apply.UnappliedAge;
+import dev.coracle.node.internal.base.NodeState;
+import dev.coracle.node.internal.health.Health;
+import dev.coracle.node.internal.health.PeerMonitor;
+import dev.coracle.node.internal.health.Readiness;
+import dev.coracle.node.internal.propose.PendingProposals;
+import dev.coracle.node.internal.request.RequestQueue;
+import dev.coracle.node.internal.snapshot.SnapshotSchedule;
+import dev.coracle.node.internal.storage.OutstandingWrites;
+import dev.coracle.node.internal.storage.StoredLog;
+import dev.coracle.raft.RawNode;
+import java.util.List;
+
+/** Collects a {@link NodeStatus} from the parts of the loop. Confined to the loop. */
+final class StatusReporter {
+    private final RawNode core;
+    private final StoredLog log;
+    private final LogStore store;
+    private final NodeState nodeState;
+    private final RequestQueue requests;
+    private final OutstandingWrites writes;
+    private final PendingProposals proposals;
+    private final SnapshotSchedule schedule;
+    private final Health health;
+    private final Readiness readiness;
+    private final PeerMonitor peers;
+    private final UnappliedAge unappliedAge = new UnappliedAge();
+
+    StatusReporter(
+            RawNode core,
+            StoredLog log,
+            LogStore store,
+            NodeState nodeState,
+            RequestQueue requests,
+            OutstandingWrites writes,
+            PendingProposals proposals,
+            SnapshotSchedule schedule,
+            Health health,
+            Readiness readiness,
+            PeerMonitor peers) {
+        this.core = core;
+        this.log = log;
+        this.store = store;
+        this.nodeState = nodeState;
+        this.requests = requests;
+        this.writes = writes;
+        this.proposals = proposals;
+        this.schedule = schedule;
+        this.health = health;
+        this.readiness = readiness;
+        this.peers = peers;
+    }
+
+    /** Samples the commit and applied indexes, from which the age of the oldest unapplied entry is estimated. */
+    void sample(long nowNanos) {
+        unappliedAge.update(nodeState.leaderCommit(), nodeState.applied(), nowNanos);
+    }
+
+    NodeStatus status(long nowNanos) {
+        String fault = health.fault();
+        long usableBytes = store.usableBytes();
+        return new NodeStatus(
+                core.status(),
+                log.firstIndex(),
+                log.lastIndex(),
+                schedule.newest(),
+                schedule.isUnderWay(),
+                requests.openBytes(),
+                writes.count(),
+                store.syncs(),
+                nodeState.leaderCommit(),
+                proposals.size(),
+                writes.hasRoom() ? readiness.unreadyReason(schedule.newest().index()) : "its disk does not keep up",
+                fault == null ? List.of() : List.of(fault),
+                new Vitals(
+                        peers.silentPeers(),
+                        peers.toleratedFailures(),
+                        unappliedAge.update(nodeState.leaderCommit(), nodeState.applied(), nowNanos),
+                        usableBytes == Long.MAX_VALUE ? -1 : usableBytes));
+    }
+}

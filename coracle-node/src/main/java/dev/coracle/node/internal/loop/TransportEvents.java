@@ -1,0 +1,81 @@
+package dev.coracle.node.internal.loop;
+
+import dev.coracle.node.HeartbeatNotes;
+import dev.coracle.node.StorageObserver;
+import dev.coracle.node.internal.base.NodeSettings;
+import dev.coracle.node.internal.base.NodeState;
+import dev.coracle.node.internal.health.CommitStallDetector;
+import dev.coracle.node.internal.leadership.FastFailover;
+import dev.coracle.node.internal.message.Inbox;
+import dev.coracle.node.internal.snapshot.SnapshotSchedule;
+import dev.coracle.raft.Message;
+import dev.coracle.raft.RawNode;
+import java.util.Map;
+
+/** Handles what the transport delivers besides messages: heartbeat notes, the results of snapshot transfers, and reports of unreachable peers. Confined to the loop. */
+final class TransportEvents {
+    /** The maximum number of reports about peers that one turn of the loop takes. */
+    private static final int TURN_LIMIT = 1024;
+
+    private final StorageObserver observer;
+    private final HeartbeatNotes notes;
+    private final RawNode core;
+    private final Inbox inbox;
+    private final NodeState nodeState;
+    private final SnapshotSchedule schedule;
+    private final CommitStallDetector commitStalls;
+    private final FastFailover failover;
+
+    TransportEvents(
+            NodeSettings settings,
+            RawNode core,
+            Inbox inbox,
+            NodeState nodeState,
+            SnapshotSchedule schedule,
+            CommitStallDetector commitStalls,
+            FastFailover failover) {
+        this.observer = settings.storageObserver;
+        this.notes = settings.heartbeatNotes;
+        this.core = core;
+        this.inbox = inbox;
+        this.nodeState = nodeState;
+        this.schedule = schedule;
+        this.commitStalls = commitStalls;
+        this.failover = failover;
+    }
+
+    /** Handles the queued notes and reports, and returns their number. */
+    int take(long nowNanos) {
+        int count = 0;
+        Map.Entry<Long, byte[]> note = inbox.pollNote();
+        while (note != null) {
+            count++;
+            notes.received(note.getKey(), note.getValue());
+            nodeState.onLeaderCommit(notes.knownCommit());
+            note = inbox.pollNote();
+        }
+        while (count < TURN_LIMIT) {
+            Message report = inbox.pollReport();
+            if (report == null) {
+                break;
+            }
+            count++;
+            if (report instanceof Message.SnapshotStatus status) {
+                core.reportSnapshot(status.from(), status.reject());
+                observer.onSnapshotSent(status.from(), status.reject());
+                if (status.reject()) {
+                    schedule.onTransferFailed(nowNanos);
+                    commitStalls.snapshotFailed(status.from());
+                }
+            } else {
+                core.reportUnreachable(report.from());
+                observer.onSendFailed(report.from());
+            }
+        }
+        for (Long peer = inbox.pollRefusal(); peer != null; peer = inbox.pollRefusal()) {
+            count++;
+            failover.connectionRefused(peer, nowNanos);
+        }
+        return count;
+    }
+}

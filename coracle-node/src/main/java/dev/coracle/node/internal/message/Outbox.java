@@ -1,0 +1,119 @@
+package dev.coracle.node.internal.message;
+
+import dev.coracle.node.HeartbeatNotes;
+import dev.coracle.node.Transport;
+import dev.coracle.node.internal.base.NodeSettings;
+import dev.coracle.node.internal.health.PeerMonitor;
+import dev.coracle.node.internal.leadership.ElectionPolicy;
+import dev.coracle.node.internal.leadership.FastFailover;
+import dev.coracle.node.internal.read.LeaderLease;
+import dev.coracle.node.internal.read.LeaseWaiver;
+import dev.coracle.node.internal.read.NoVotePromise;
+import dev.coracle.node.internal.storage.OutstandingWrites;
+import dev.coracle.raft.Message;
+import dev.coracle.raft.RawNode;
+import org.jspecify.annotations.Nullable;
+
+/** Passes outgoing messages to the transport, with the lease waivers and heartbeat notes that the node adds to them. Confined to the loop. */
+public final class Outbox {
+    private final long group;
+    private final long id;
+    private final HeartbeatNotes notes;
+    private final RawNode core;
+    private final Transport transport;
+    private final OutstandingWrites writes;
+    private final LeaderLease lease;
+    private final NoVotePromise promise;
+    private final PeerMonitor peers;
+    private final FastFailover failover;
+    private final DelayedCommitUpdates commitUpdates = new DelayedCommitUpdates();
+    /** Whether a message was queued in the transport since the last flush. */
+    private boolean needsFlush;
+
+    public Outbox(
+            NodeSettings settings,
+            RawNode core,
+            Transport transport,
+            OutstandingWrites writes,
+            LeaderLease lease,
+            NoVotePromise promise,
+            PeerMonitor peers,
+            FastFailover failover) {
+        this.group = settings.group;
+        this.id = settings.id;
+        this.notes = settings.heartbeatNotes;
+        this.core = core;
+        this.transport = transport;
+        this.writes = writes;
+        this.lease = lease;
+        this.promise = promise;
+        this.peers = peers;
+        this.failover = failover;
+    }
+
+    /** Sends a message to a peer, or passes it to the core if it is addressed to this node. */
+    public void deliver(Message message, long nowNanos) {
+        if (message.to() == id) {
+            core.step(message);
+        } else {
+            send(message, nowNanos);
+        }
+    }
+
+    /** Queues a message in the transport until {@link #flush}. An append without entries is delayed. */
+    public void send(Message message, long nowNanos) {
+        if (commitUpdates.maybeDelay(message, nowNanos)) {
+            return;
+        }
+        Message.Append delayed = commitUpdates.take(message.to());
+        if (delayed != null && !(message instanceof Message.Append)) {
+            transport.send(group, delayed);
+        }
+        transport.send(group, outgoing(message));
+        needsFlush = true;
+        peers.sent(message, nowNanos);
+        failover.sent(message);
+        if (message instanceof Message.Heartbeat) {
+            sendNote(message.to(), notes.forFollower(message.to()));
+        } else if (message instanceof Message.HeartbeatReply) {
+            sendNote(message.to(), notes.forLeader(message.to()));
+        }
+    }
+
+    private Message outgoing(Message message) {
+        if (message instanceof Message.Heartbeat heartbeat && lease.maybeWaive()) {
+            return LeaseWaiver.addTo(heartbeat);
+        }
+        return ElectionPolicy.outgoing(writes.hasDurableState() ? message : promise.withoutLeaseConfirmation(message));
+    }
+
+    /** Queues all delayed commit updates in the transport, whether or not they are due. */
+    public void sendCommitUpdates() {
+        for (Message.Append next = commitUpdates.takeAny(); next != null; next = commitUpdates.takeAny()) {
+            transport.send(group, next);
+            needsFlush = true;
+        }
+    }
+
+    private void sendNote(long to, byte @Nullable [] note) {
+        if (note != null) {
+            transport.sendNote(group, to, note);
+        }
+    }
+
+    public void flush() {
+        if (needsFlush) {
+            needsFlush = false;
+            transport.flush();
+        }
+    }
+
+    /** Returns the time until the delayed commit updates must be sent, or {@link Long#MAX_VALUE} if there are none. */
+    public long restNanos(long nowNanos) {
+        return commitUpdates.restNanos(nowNanos);
+    }
+
+    public void cancelSnapshots() {
+        transport.cancelSnapshots(group);
+    }
+}

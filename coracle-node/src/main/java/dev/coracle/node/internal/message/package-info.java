@@ -1,0 +1,10 @@
+/**
+ * The queues of incoming and outgoing messages.
+ *
+ * <p>May use the API's values and interfaces, and the internal packages before this one in {@code ARCHITECTURE.md}.
+ * Internal: not covered by the API's compatibility promise.
+ */
+@NullMarked
+package dev.coracle.node.internal.message;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,159 @@
+package dev.coracle.node.internal.propose;
+
+import dev.coracle.node.Failure;
+import dev.coracle.node.StorageObserver;
+import dev.coracle.node.internal.apply.ApplierQueue;
+import dev.coracle.node.internal.base.Failures;
+import dev.coracle.node.internal.base.Logging;
+import dev.coracle.node.internal.base.NodeSettings;
+import dev.coracle.node.internal.base.NodeState;
+import dev.coracle.node.internal.read.LeaderLease;
+import dev.coracle.node.internal.request.OpenRequests;
+import dev.coracle.node.internal.request.Request;
+import dev.coracle.node.internal.snapshot.SnapshotSchedule;
+import dev.coracle.node.internal.storage.CommittedEntries;
+import dev.coracle.node.internal.work.ApplyWork;
+import dev.coracle.raft.ConfChangeCodec;
+import dev.coracle.raft.ConfChangeV2;
+import dev.coracle.raft.ConfState;
+import dev.coracle.raft.Entry;
+import dev.coracle.raft.EntryType;
+import dev.coracle.raft.InvalidConfChangeException;
+import dev.coracle.raft.Message;
+import dev.coracle.raft.RawNode;
+import dev.coracle.raft.SnapshotMetadata;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Matches committed entries with the requests that proposed them, applies configuration changes to the core, and queues the entries for the applier. Confined to the loop. */
+public final class CommitHandler {
+    private static final Logger LOGGER = LoggerFactory.getLogger(Logging.NAME);
+
+    private final long id;
+    private final StorageObserver observer;
+    private final RawNode core;
+    private final ConfChangeCodec codec;
+    private final NodeState nodeState;
+    private final CommittedEntries committed;
+    private final ApplierQueue applier;
+    private final OpenRequests openRequests;
+    private final PendingProposals proposals;
+    private final BatchingDelay batchingDelay;
+    private final LeaderLease lease;
+    private final SnapshotSchedule schedule;
+
+    public CommitHandler(
+            NodeSettings settings,
+            RawNode core,
+            ConfChangeCodec codec,
+            NodeState nodeState,
+            CommittedEntries committed,
+            ApplierQueue applier,
+            OpenRequests openRequests,
+            PendingProposals proposals,
+            BatchingDelay batchingDelay,
+            LeaderLease lease,
+            SnapshotSchedule schedule) {
+        this.id = settings.id;
+        this.observer = settings.storageObserver;
+        this.core = core;
+        this.codec = codec;
+        this.nodeState = nodeState;
+        this.committed = committed;
+        this.applier = applier;
+        this.openRequests = openRequests;
+        this.proposals = proposals;
+        this.batchingDelay = batchingDelay;
+        this.lease = lease;
+        this.schedule = schedule;
+    }
+
+    /** Takes entries that the core has committed, and queues them for the applier unless they must wait for the disk. */
+    public void onCommitted(Message.StorageApply apply, long nowNanos) {
+        committed.add(apply);
+        releaseCommitted(nowNanos);
+    }
+
+    /** Queues the restore of a leader's snapshot, and fails the pending proposals whose indexes the snapshot covers. */
+    public void onSnapshotInstalled(SnapshotMetadata snapshot) {
+        nodeState.setConfiguration(snapshot.confState());
+        proposals.skipTo(snapshot.index(), openRequests::failSkipped);
+        committed.requireNone();
+        applier.restore(snapshot);
+    }
+
+    /** Queues the committed entries that need not wait for the disk. */
+    public void releaseCommitted(long nowNanos) {
+        Message.StorageApply next = committed.poll();
+        while (next != null) {
+            queueCommitted(next, nowNanos);
+            next = committed.poll();
+        }
+    }
+
+    /**
+     * Queues committed entries for the applier, each with the request that waits for it. Configuration changes take
+     * effect here, in the order of the log; the applier only notes them.
+     */
+    private void queueCommitted(Message.StorageApply apply, long nowNanos) {
+        List<Entry> entries = apply.entries();
+        int answered = 0;
+        Request.@Nullable Replicated<?> @Nullable [] waitingFor = null;
+        Request.@Nullable Replicated<?> oldest = null;
+        List<ApplyWork.Change> changes = List.of();
+        for (int i = 0; i < entries.size(); i++) {
+            Entry entry = entries.get(i);
+            applier.advanceTo(entry.index());
+            schedule.count(entry.encodedSize());
+            Request.Replicated<?> request = proposals.take(entry.term(), entry.index());
+            oldest = oldest == null ? request : oldest;
+            if (entry.type() != EntryType.NORMAL) {
+                if (changes.isEmpty()) {
+                    changes = new ArrayList<>();
+                }
+                changes.add(applyConfigurationChange(entry, request));
+            }
+            if (request != null && request.isOpen()) {
+                if (waitingFor == null) {
+                    waitingFor = new Request.Replicated<?>[entries.size()];
+                }
+                waitingFor[i] = request;
+                answered++;
+            }
+        }
+        if (oldest != null) {
+            observer.onCommitted(nowNanos - oldest.arrivedNanos());
+            batchingDelay.answered(answered, nowNanos);
+        }
+        applier.add(new ApplyWork.Entries(apply, waitingFor, changes));
+    }
+
+    /**
+     * Every node comes to the same result here, since all see the same changes in the same order. A node that
+     * has joined a cluster of raft-rs's dialect begins with newer members than its log does. An old change may not fit these
+     * and is refused; that does no harm, as the last change that names a member decides about it.
+     */
+    private ApplyWork.Change applyConfigurationChange(Entry entry, Request.@Nullable Replicated<?> request) {
+        String reason;
+        try {
+            ConfChangeV2 change = codec.decode(entry);
+            ConfState configuration = core.applyConfChange(change);
+            nodeState.setConfiguration(configuration);
+            lease.interrupt();
+            if (request instanceof Request.Configuration waitingRequest) {
+                waitingRequest.setResult(configuration);
+            }
+            return new ApplyWork.Change(change, configuration);
+        } catch (ConfChangeCodec.MalformedException | InvalidConfChangeException e) {
+            reason = String.valueOf(e.getMessage());
+        }
+        LOGGER.warn("node {} refuses the configuration change at {}: {}", id, entry.index(), reason);
+        if (request != null) {
+            openRequests.fail(request, Failures.of(Failure.Kind.REFUSED_CONFIG, reason));
+        }
+        return new ApplyWork.Change(null, ConfState.EMPTY);
+    }
+}

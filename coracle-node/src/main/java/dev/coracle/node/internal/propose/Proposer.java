@@ -1,0 +1,148 @@
+package dev.coracle.node.internal.propose;
+
+import dev.coracle.node.Failure;
+import dev.coracle.node.LogStore;
+import dev.coracle.node.internal.base.Failures;
+import dev.coracle.node.internal.base.NodeSettings;
+import dev.coracle.node.internal.request.OpenRequests;
+import dev.coracle.node.internal.request.Request;
+import dev.coracle.raft.Check;
+import dev.coracle.raft.Entry;
+import dev.coracle.raft.Proposal;
+import dev.coracle.raft.RawNode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+
+/**
+ * Brings requests into the log of a leader: the proposals of a turn together, configuration changes one by one, and all
+ * in the order in which they come. The loop's.
+ */
+public final class Proposer {
+    private final NodeSettings settings;
+    private final RawNode core;
+    private final LogStore store;
+    private final OpenRequests openRequests;
+    private final PendingProposals pending;
+
+    /** What is proposed next, and for whom: as many entries as requests, of {@code batchBytes} in all. */
+    private final List<Entry> batch = new ArrayList<>();
+
+    private final List<Request.Proposal> batchRequests = new ArrayList<>();
+    private long batchBytes;
+
+    /** @param pending takes the requests that have got their place in the log */
+    public Proposer(
+            NodeSettings settings, RawNode core, LogStore store, OpenRequests openRequests, PendingProposals pending) {
+        this.settings = settings;
+        this.core = core;
+        this.store = store;
+        this.openRequests = openRequests;
+        this.pending = pending;
+    }
+
+    /**
+     * Proposes the requests for the log that wait, the last of them with the next {@link #proposeBatch}, until a batch is
+     * full; fails them if another node leads.
+     *
+     * @param hasRoom whether the disk takes more entries; without it, a leader's requests wait on
+     * @return how many wait no more
+     */
+    public int proposeWaiting(long leader, boolean hasRoom) {
+        boolean isLeader = leader == settings.id;
+        int limit = hasRoom || !isLeader ? openRequests.waiting().size() : 0;
+        int count = 0;
+        while (count < limit && batchBytes < settings.maxSizePerMessage) {
+            Request.Replicated<?> request = openRequests.waiting().removeFirst();
+            count++;
+            if (!request.isOpen()) {
+                continue;
+            }
+            if (!isLeader) {
+                openRequests.failNotLeader(request, leader);
+            } else if (request instanceof Request.Proposal proposal) {
+                add(proposal);
+            } else if (request instanceof Request.Configuration change) {
+                propose(change);
+            }
+        }
+        return count;
+    }
+
+    private void add(Request.Proposal proposal) {
+        if (!store.hasSpace() && !proposal.entry.isEmpty()) {
+            openRequests.fail(proposal, Failures.of(Failure.Kind.NO_SPACE, "the disk has no room for more proposals"));
+            return;
+        }
+        batch.add(proposal.entry);
+        batchRequests.add(proposal);
+        batchBytes += proposal.entry.encodedSize();
+    }
+
+    /** Proposes the batch, if there is one. */
+    public void proposeBatch() {
+        if (batch.isEmpty()) {
+            return;
+        }
+        Proposal proposal = core.propose(batch);
+        for (int i = 0; i < batchRequests.size(); i++) {
+            handleOutcome(batchRequests.get(i), proposal, i);
+        }
+        batch.clear();
+        batchRequests.clear();
+        batchBytes = 0;
+    }
+
+    /** Proposes a configuration change, behind the batch. */
+    private void propose(Request.Configuration request) {
+        proposeBatch();
+        if (request.expected != null
+                && !request.expected.isEquivalentTo(core.status().configuration())) {
+            openRequests.fail(
+                    request, Failures.of(Failure.Kind.CHANGE_PENDING, "the configuration has changed meanwhile"));
+            return;
+        }
+        Proposal proposal = request.confChange != null
+                ? core.proposeConfChange(request.confChange)
+                : core.proposeConfChange(Objects.requireNonNull(request.confChangeV2), request.context);
+        handleOutcome(request, proposal, 0);
+    }
+
+    /** Keeps a request that has its place in the log, and ends it otherwise. */
+    private void handleOutcome(Request.Replicated<?> request, Proposal proposal, int position) {
+        switch (proposal.outcome()) {
+            case APPENDED -> {
+                request.setPosition(proposal.term(), proposal.firstIndex() + position);
+                pending.add(request);
+            }
+            case REFUSED_PENDING_CHANGE ->
+                openRequests.fail(
+                        request,
+                        Failures.of(Failure.Kind.CHANGE_PENDING, "another configuration change is not applied yet"));
+            case REFUSED_JOINT ->
+                openRequests.fail(
+                        request,
+                        Failures.of(Failure.Kind.CHANGE_PENDING, "the configuration is joint and must be left first"));
+            case REFUSED_NOT_JOINT -> refuse(request, "the configuration is not joint");
+            case DROPPED_MALFORMED -> refuse(request, "the change cannot be read");
+            case DROPPED_NO_LEADER -> openRequests.waiting().addLast(request); // It was lost since the last turn.
+            case DROPPED_NOT_LEADER, DROPPED_NOT_MEMBER ->
+                openRequests.failNotLeader(request, core.status().softState().leader());
+            case DROPPED_TRANSFERRING ->
+                openRequests.fail(
+                        request, Failures.of(Failure.Kind.TRANSFERRING, "leadership is being handed to another node"));
+            case DROPPED_BACKLOG ->
+                openRequests.fail(
+                        request,
+                        Failures.of(
+                                Failure.Kind.OVERLOADED,
+                                "more than " + settings.maxUncommittedBytes
+                                        + " bytes of proposals are not applied yet"));
+            case FORWARDED -> throw Check.unreachable("proposals are not forwarded");
+        }
+    }
+
+    private void refuse(Request.Replicated<?> request, String reason) {
+        openRequests.fail(request, Failures.of(Failure.Kind.REFUSED_CONFIG, reason));
+    }
+}

@@ -1,0 +1,232 @@
+package dev.coracle.node.internal.snapshot;
+
+import dev.coracle.node.Failure;
+import dev.coracle.node.LogStore;
+import dev.coracle.node.SnapshotStore;
+import dev.coracle.node.StateMachine;
+import dev.coracle.node.internal.apply.ApplierQueue;
+import dev.coracle.node.internal.base.Failures;
+import dev.coracle.node.internal.base.NodeSettings;
+import dev.coracle.node.internal.health.CommitStallDetector;
+import dev.coracle.node.internal.health.Health;
+import dev.coracle.node.internal.request.OpenRequests;
+import dev.coracle.node.internal.request.Request;
+import dev.coracle.node.internal.storage.OutstandingWrites;
+import dev.coracle.node.internal.storage.StoredLog;
+import dev.coracle.node.internal.work.ApplyWork;
+import dev.coracle.node.internal.work.Channels;
+import dev.coracle.node.internal.work.PinnedState;
+import dev.coracle.node.internal.work.SnapshotWork;
+import dev.coracle.raft.Check;
+import dev.coracle.raft.Message;
+import dev.coracle.raft.RawNode;
+import dev.coracle.raft.SnapshotMetadata;
+import org.jspecify.annotations.Nullable;
+
+/** Leads a snapshot through its steps: the applier pins the state, the snapshot writer stores it, and the storage writer records it in the log. Confined to the loop, so it calls only the thread-safe methods of the state machine and the stores. */
+public final class SnapshotCoordinator {
+    private final long group;
+    private final RawNode core;
+    private final StoredLog log;
+    private final LogStore store;
+    private final SnapshotStore snapshotStore;
+    private final StateMachine stateMachine;
+    private final Channels channels;
+    private final OutstandingWrites writes;
+    private final ApplierQueue applier;
+    private final OpenRequests openRequests;
+    private final Health health;
+    private final CommitStallDetector commitStalls;
+    private final SnapshotSchedule schedule;
+    private final SnapshotCleanup cleanup;
+    private final Compaction compaction;
+
+    public SnapshotCoordinator(
+            NodeSettings settings,
+            RawNode core,
+            StoredLog log,
+            LogStore store,
+            SnapshotStore snapshotStore,
+            StateMachine stateMachine,
+            Channels channels,
+            OutstandingWrites writes,
+            ApplierQueue applier,
+            OpenRequests openRequests,
+            Health health,
+            CommitStallDetector commitStalls,
+            SnapshotSchedule schedule,
+            SnapshotCleanup cleanup,
+            Compaction compaction) {
+        this.group = settings.group;
+        this.core = core;
+        this.log = log;
+        this.store = store;
+        this.snapshotStore = snapshotStore;
+        this.stateMachine = stateMachine;
+        this.channels = channels;
+        this.writes = writes;
+        this.applier = applier;
+        this.openRequests = openRequests;
+        this.health = health;
+        this.commitStalls = commitStalls;
+        this.schedule = schedule;
+        this.cleanup = cleanup;
+        this.compaction = compaction;
+    }
+
+    /** Handles one result of the snapshot writer, if there is one, and returns the number of results handled. */
+    public int takeResult() {
+        // Its record is one more write.
+        if (!writes.hasRoom()) {
+            return 0;
+        }
+        SnapshotWork.Result result = channels.snapshotResults().poll();
+        if (result instanceof SnapshotWork.Outcome outcome) {
+            onSnapshotOutcome(outcome);
+        } else if (result instanceof SnapshotWork.Cleaned cleaned) {
+            cleanup.finish(cleaned);
+        }
+        return result == null ? 0 : 1;
+    }
+
+    private void onSnapshotOutcome(SnapshotWork.Outcome result) {
+        SnapshotMetadata snapshot = result.snapshot();
+        if (snapshot.index() < schedule.newest().index()) {
+            // A leader's snapshot came in meanwhile. It answers the requests once it is recorded.
+            schedule.cancel();
+            cleanup.onStored(snapshot.id());
+        } else if (result instanceof SnapshotWork.Written written) {
+            onSnapshotWritten(written);
+        } else if (result instanceof SnapshotWork.Verified verified && verified.readable()) {
+            endSnapshot(null, snapshot);
+        } else {
+            schedule.verificationFailed();
+            if (!store.hasSpace()) {
+                commitStalls.probe();
+            }
+        }
+    }
+
+    private void onSnapshotWritten(SnapshotWork.Written written) {
+        SnapshotMetadata snapshot = written.snapshot();
+        if (written.failure() != null) {
+            endSnapshot("it could not be written: " + written.failure(), snapshot);
+        } else if (snapshot.index() == schedule.newest().index()) {
+            // It replaces a file whose record is in the log already.
+            endSnapshot(null, snapshot);
+        } else {
+            schedule.advanceTo(snapshot, written.bytes());
+            cleanup.onRecorded(snapshot.id());
+            writes.add(snapshot);
+        }
+    }
+
+    /** Completes a snapshot of this node once its record is durable in the log. */
+    public void onRecorded(SnapshotMetadata snapshot) {
+        // Still newer than what the log begins with, unless a leader's was written between the two.
+        if (log.advanceSnapshot(snapshot)) {
+            // Not the sum: both count the files that were copied.
+            compaction.snapshotAdvanced(Math.max(schedule.writtenBytes(), stateMachine.snapshotFileBytes()));
+        }
+        cleanup.onInUse(snapshot.id());
+        endSnapshot(null, snapshot);
+    }
+
+    /** Passes the state that the applier has pinned to the snapshot writer. */
+    public void onPinned(ApplyWork.Pin pin) {
+        PinnedState pinned = pin.pinned;
+        if (pinned == null) {
+            throw Check.fail("the applier pinned nothing");
+        }
+        handToSnapshotWriter(new SnapshotWork.Write(pinned));
+    }
+
+    /** Notes that the core has accepted a leader's snapshot, whose record is about to be written to the log. */
+    public void onReceived(SnapshotMetadata snapshot) {
+        schedule.receive(snapshot);
+        cleanup.onRecorded(snapshot.id());
+    }
+
+    /** Allows older snapshots to be deleted, now that the state machine has restored this snapshot. */
+    public void onRestored(SnapshotMetadata snapshot) {
+        cleanup.onInUse(snapshot.id());
+    }
+
+    /**
+     * Tells whether a snapshot may be sent to a follower. A follower ignores a snapshot whose configuration does not include it, and would wait forever. In that case the transfer is reported as failed, and a new snapshot is scheduled.
+     */
+    public boolean approveTransfer(Message.InstallSnapshot install) {
+        if (!install.snapshot().metadata().confState().contains(install.to())) {
+            core.reportSnapshot(install.to(), true);
+            schedule.demand();
+            return false;
+        }
+        compaction.snapshotSent(install.to(), install.snapshot().index());
+        return true;
+    }
+
+    /** Schedules a new snapshot if the snapshot store needs the disk space that replacing the current one would free. */
+    public void replaceIfStoreNeedsRoom() {
+        if (snapshotStore.takeDemandForRoom(group)) {
+            schedule.forceReplacement();
+        }
+    }
+
+    /** Starts the deletion of old snapshots, and a new snapshot or a verification, if they are due. */
+    public void startDueWork(long nowNanos) {
+        beginCleaning();
+        beginSnapshot(nowNanos);
+    }
+
+    private void beginCleaning() {
+        // Else a stored snapshot may yet be recorded: one that the core has accepted, or this node's own of the same
+        // id.
+        if (cleanup.isDue() && !core.hasReady() && !schedule.isUnderWay()) {
+            handToSnapshotWriter(cleanup.begin());
+        }
+    }
+
+    private void beginSnapshot(long nowNanos) {
+        long index = applier.lastIndex();
+        boolean requested = schedule.isRequested(index);
+        boolean due = schedule.isDue(nowNanos) || requested;
+        SnapshotMetadata newest = schedule.newest();
+        if (index < newest.index()) {
+            // A leader's is on its way into the log.
+            return;
+        }
+        if (due && (index > newest.index() || schedule.isObsolete())) {
+            if (stateMachine.reserveSnapshot()) {
+                schedule.begin();
+                applier.add(new ApplyWork.Pin());
+            }
+        } else if (newest.index() > 0 && (requested || schedule.isVerificationDue(nowNanos))) {
+            schedule.beginVerification();
+            String fault = health.snapshotFault();
+            if (fault == null) {
+                handToSnapshotWriter(new SnapshotWork.Verify(newest));
+            } else {
+                // A replacement would have the same fault.
+                endSnapshot(fault, newest);
+            }
+        } else if (due) {
+            endSnapshot(index == 0 ? "there is nothing in the log yet" : null, newest);
+        }
+    }
+
+    private void endSnapshot(@Nullable String failure, SnapshotMetadata snapshot) {
+        for (Request.TakeSnapshot request : schedule.finish(snapshot.index())) {
+            if (failure == null) {
+                request.done(snapshot);
+            } else {
+                request.fail(Failures.of(Failure.Kind.SNAPSHOT_FAILED, failure));
+            }
+            openRequests.forget(request);
+        }
+    }
+
+    private void handToSnapshotWriter(SnapshotWork work) {
+        Check.that(channels.snapshotWork().offer(work), "the snapshot writer's queue is full");
+        channels.wakeSnapshotWriter().run();
+    }
+}

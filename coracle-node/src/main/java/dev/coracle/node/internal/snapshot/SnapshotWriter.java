@@ -1,0 +1,168 @@
+package dev.coracle.node.internal.snapshot;
+
+import dev.coracle.node.Clock;
+import dev.coracle.node.SnapshotStore;
+import dev.coracle.node.StateMachine;
+import dev.coracle.node.StorageException;
+import dev.coracle.node.StorageObserver;
+import dev.coracle.node.internal.base.ApplicationAgent;
+import dev.coracle.node.internal.base.Lifecycle;
+import dev.coracle.node.internal.base.Logging;
+import dev.coracle.node.internal.base.NodeSettings;
+import dev.coracle.node.internal.work.PinnedState;
+import dev.coracle.node.internal.work.SnapshotWork;
+import dev.coracle.raft.Check;
+import dev.coracle.raft.EntryId;
+import dev.coracle.raft.SnapshotMetadata;
+import java.io.FilterOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import org.jctools.queues.atomic.SpscAtomicArrayQueue;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Writes pinned states to the snapshot store, which may take long, verifies snapshots, and deletes those that are not needed. */
+public final class SnapshotWriter extends ApplicationAgent {
+    private static final Logger LOGGER = LoggerFactory.getLogger(Logging.NAME);
+
+    private final long group;
+    private final int kept;
+    private final SnapshotStore store;
+    private final StorageObserver observer;
+    private final Clock clock;
+    private final SpscAtomicArrayQueue<SnapshotWork> work;
+    private final SpscAtomicArrayQueue<SnapshotWork.Result> finished;
+    private final Runnable wakeLoop;
+
+    public SnapshotWriter(
+            NodeSettings settings,
+            SnapshotStore store,
+            SpscAtomicArrayQueue<SnapshotWork> work,
+            SpscAtomicArrayQueue<SnapshotWork.Result> finished,
+            Lifecycle lifecycle,
+            Runnable wakeLoop) {
+        super("snapshot", lifecycle);
+        this.group = settings.group;
+        this.kept = settings.keptSnapshots;
+        this.store = store;
+        this.observer = settings.storageObserver;
+        this.clock = settings.storageClock;
+        this.work = work;
+        this.finished = finished;
+        this.wakeLoop = wakeLoop;
+    }
+
+    @Override
+    protected int turn(long nowNanos) throws StorageException {
+        SnapshotWork next = work.poll();
+        if (next == null) {
+            return 0;
+        }
+        if (next instanceof SnapshotWork.Write write) {
+            PinnedState pinned = write.pinned();
+            if (pinned.claim()) {
+                report(write(pinned));
+            }
+        } else if (next instanceof SnapshotWork.Verify verify) {
+            report(new SnapshotWork.Verified(verify.snapshot(), isReadable(verify.snapshot())));
+        } else if (next instanceof SnapshotWork.Clean clean) {
+            report(clean(clean));
+        }
+        return 1;
+    }
+
+    private synchronized SnapshotWork.Cleaned clean(SnapshotWork.Clean work) throws StorageException {
+        requireNotAbandoned();
+        for (EntryId id : work.unrecorded()) {
+            LOGGER.info("the snapshot at {} was not installed, and is deleted", id.index());
+            store.delete(group, id);
+        }
+        if (work.newest() != null) {
+            long begin = clock.nanoTime();
+            store.purge(group, work.newest(), kept);
+            observer.onSnapshotsPurged(clock.nanoTime() - begin);
+        }
+        return new SnapshotWork.Cleaned(
+                work.wanted() != null && store.list(group).contains(work.wanted()));
+    }
+
+    private void report(SnapshotWork.Result result) {
+        Check.that(finished.offer(result), "two snapshots were under way");
+        wakeLoop.run();
+    }
+
+    private boolean isReadable(SnapshotMetadata snapshot) {
+        try (SnapshotStore.Source source = store.open(group, snapshot.id())) {
+            source.data().transferTo(OutputStream.nullOutputStream());
+            return true;
+        } catch (StorageException | IOException e) {
+            LOGGER.warn(
+                    "the snapshot at {} cannot be read, so a new one is taken: {}", snapshot.index(), e.getMessage());
+            return false;
+        }
+    }
+
+    /**
+     * Writes a snapshot. A full disk or a state that cannot be written costs this snapshot, not the node: the log still
+     * has everything, and the next attempt begins a new file.
+     */
+    private SnapshotWork.Written write(PinnedState pinned) throws StorageException {
+        long begin = clock.nanoTime();
+        CountedOutput out = null;
+        boolean failed = true;
+        try (StateMachine.PinnedSnapshot state = pinned.state;
+                SnapshotStore.Sink sink = store.create(group, pinned.metadata)) {
+            out = new CountedOutput(sink.data());
+            state.writeTo(out);
+            // Foreign code may have left the thread interrupted: that must not reach the store.
+            Thread.interrupted();
+            out.flush();
+            synchronized (this) {
+                requireNotAbandoned();
+                sink.commit();
+            }
+            failed = false;
+            return new SnapshotWork.Written(pinned.metadata, out.bytes + state.copiedBytes(), null);
+        } catch (IOException e) {
+            LOGGER.error("the snapshot at {} could not be written", pinned.metadata.index(), e);
+            return new SnapshotWork.Written(pinned.metadata, 0, e.getMessage() == null ? e.toString() : e.getMessage());
+        } finally {
+            observer.onSnapshotWritten(clock.nanoTime() - begin, out == null ? 0 : out.bytes, failed);
+        }
+    }
+
+    /** Counts what passes through, and lets nothing pass once the writer is abandoned. */
+    private final class CountedOutput extends FilterOutputStream {
+        private long bytes;
+
+        CountedOutput(OutputStream out) {
+            super(out);
+        }
+
+        @Override
+        public void write(int value) throws IOException {
+            requireNotAbandoned();
+            out.write(value);
+            bytes++;
+        }
+
+        @Override
+        public void write(byte[] source, int offset, int length) throws IOException {
+            requireNotAbandoned();
+            out.write(source, offset, length);
+            bytes += length;
+        }
+    }
+
+    @Override
+    protected int afterStop() {
+        SnapshotWork next = work.poll();
+        while (next != null) {
+            if (next instanceof SnapshotWork.Write write) {
+                write.pinned().drop();
+            }
+            next = work.poll();
+        }
+        return 0;
+    }
+}

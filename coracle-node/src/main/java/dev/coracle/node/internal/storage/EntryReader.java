@@ -1,0 +1,74 @@
+package dev.coracle.node.internal.storage;
+
+import dev.coracle.node.LogStore;
+import dev.coracle.node.StorageException;
+import dev.coracle.node.internal.base.Lifecycle;
+import dev.coracle.node.internal.base.Logging;
+import dev.coracle.node.internal.base.NodeAgent;
+import dev.coracle.node.internal.base.NodeSettings;
+import dev.coracle.node.internal.work.FetchWork;
+import dev.coracle.raft.Check;
+import dev.coracle.raft.Entry;
+import java.util.List;
+import org.jctools.queues.atomic.SpscAtomicArrayQueue;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Reads entries from the disk that are not in memory any more, so that the loop does not wait for them. */
+public final class EntryReader extends NodeAgent {
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+
+    private final NodeSettings settings;
+    private final LogStore log;
+    private final SpscAtomicArrayQueue<FetchWork> work;
+    private final SpscAtomicArrayQueue<FetchWork> finished;
+    private final Runnable wakeLoop;
+
+    public EntryReader(
+            NodeSettings settings,
+            LogStore log,
+            SpscAtomicArrayQueue<FetchWork> work,
+            SpscAtomicArrayQueue<FetchWork> finished,
+            Lifecycle lifecycle,
+            Runnable wakeLoop) {
+        super("reader", lifecycle);
+        this.settings = settings;
+        this.log = log;
+        this.work = work;
+        this.finished = finished;
+        this.wakeLoop = wakeLoop;
+    }
+
+    @Override
+    protected int turn(long nowNanos) throws StorageException {
+        FetchWork next = work.poll();
+        if (next == null) {
+            return 0;
+        }
+        try {
+            next.entries = read(settings, log, next.low, next.high, next.maxSize);
+        } catch (StorageException e) {
+            if (!next.optional) {
+                throw e;
+            }
+            LOG.warn("the entries from {} on cannot be read, so the snapshot is sent: {}", next.low, e.getMessage());
+        }
+        Check.that(finished.offer(next), "more reads came back than were handed out");
+        wakeLoop.run();
+        return 1;
+    }
+
+    /** Reads as {@link LogStore#read} does, and tells the observer. */
+    static List<Entry> read(NodeSettings settings, LogStore log, long low, long high, long maxSize)
+            throws StorageException {
+        long begin = settings.storageClock.nanoTime();
+        List<Entry> entries = log.read(settings.group, low, high, maxSize);
+        long nanos = settings.storageClock.nanoTime() - begin;
+        long bytes = 0;
+        for (int i = 0; i < entries.size(); i++) {
+            bytes += entries.get(i).encodedSize();
+        }
+        settings.storageObserver.onRead(nanos, bytes, entries.size());
+        return entries;
+    }
+}

@@ -1,0 +1,92 @@
+package dev.coracle.node.internal.storage;
+
+import dev.coracle.node.LogStore;
+import dev.coracle.node.StorageException;
+import dev.coracle.node.internal.base.Lifecycle;
+import dev.coracle.node.internal.base.NodeSettings;
+import dev.coracle.node.internal.work.FetchWork;
+import dev.coracle.raft.Check;
+import dev.coracle.raft.ConfState;
+import dev.coracle.raft.Entry;
+import dev.coracle.raft.EntryType;
+import dev.coracle.raft.HardState;
+import dev.coracle.raft.RawNode;
+import dev.coracle.raft.SnapshotMetadata;
+import java.util.List;
+import org.jctools.queues.atomic.SpscAtomicArrayQueue;
+
+/** Reads what a log holds at a start, and repairs what a crash between two records of one write can have left. */
+public final class Recovery {
+    private Recovery() {}
+
+    /** Recovers the log. If its entries cannot be read, the node is stopped before its first turn. */
+    public static StoredLog recover(
+            NodeSettings settings,
+            LogStore log,
+            SpscAtomicArrayQueue<FetchWork> fetches,
+            Runnable wakeReader,
+            Lifecycle lifecycle) {
+        LogStore.Recovered found = log.recover(settings.group);
+        HardState hardState = found.hardState();
+        if (found.snapshot().index() == 0 && !settings.initialConfiguration.equals(ConfState.EMPTY)) {
+            found = new LogStore.Recovered(
+                    hardState,
+                    new SnapshotMetadata(0, 0, settings.initialConfiguration),
+                    found.terms(),
+                    found.lastIndex());
+        }
+        if (hardState.isEmpty() && settings.firstLeader != RawNode.NONE) {
+            // It leads in the first term without having asked: the vote is its, and nobody else's.
+            hardState = new HardState(1, settings.firstLeader, 0);
+        }
+        if (hardState.isEmpty() && found.snapshot().index() == 0) {
+            // The first write ends with a term, so nothing was ever synced or acknowledged.
+            found = new LogStore.Recovered(
+                    hardState, found.snapshot(), List.of(found.terms().get(0)), 0);
+        }
+        long lastTerm = found.terms().get(found.terms().size() - 1).term();
+        long term = hardState.term();
+        long vote = hardState.vote();
+        if (lastTerm > term) {
+            // The entries arrived, the term after them did not. No vote of that term can have left this node.
+            term = lastTerm;
+            vote = RawNode.NONE;
+        }
+        Check.that(
+                hardState.commit() <= found.lastIndex(),
+                "the log ends at %d, and up to %d was committed",
+                found.lastIndex(),
+                hardState.commit());
+        long commit = hardState.commit();
+        try {
+            commit = provenCommit(settings, log, commit, found.lastIndex());
+        } catch (StorageException e) {
+            lifecycle.fail(e);
+        }
+        return new StoredLog(settings, log, found, new HardState(term, vote, commit), fetches, wakeReader);
+    }
+
+    /**
+     * The stored commit index, or the index of the last but one configuration change if that is higher. A leader appends a
+     * change only after the previous one is committed, so each change proves that. Without this, a node whose write was torn
+     * before the commit index would count votes by a configuration two changes old, whose majorities need not overlap with
+     * the current ones.
+     */
+    private static long provenCommit(NodeSettings settings, LogStore log, long stored, long lastIndex)
+            throws StorageException {
+        long proven = stored;
+        long lastChange = stored;
+        for (long next = stored + 1; next <= lastIndex; ) {
+            List<Entry> page = log.read(settings.group, next, lastIndex + 1, settings.maxApplyingBytes);
+            Check.that(!page.isEmpty(), "the log ends at %d, and entry %d cannot be read", lastIndex, next);
+            for (Entry entry : page) {
+                if (entry.type() != EntryType.NORMAL) {
+                    proven = lastChange;
+                    lastChange = entry.index();
+                }
+            }
+            next += page.size();
+        }
+        return proven;
+    }
+}

@@ -1,0 +1,31 @@
+package dev.coracle.node.internal.read;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.coracle.raft.Bytes;
+import dev.coracle.raft.Message;
+import java.util.HexFormat;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class LeaseWaiverTest {
+    private static Bytes bytes(String hex) {
+        return Bytes.of(HexFormat.of().parseHex(hex));
+    }
+
+    private static Message.HeartbeatReply reply(String context) {
+        return new Message.HeartbeatReply(2, 1, 5, bytes(context), 7);
+    }
+
+    /** These bytes are protocol. The last row's own context ends like a waiver. */
+    @ParameterizedTest
+    @CsvSource({"'', 57", "0300000000000000, 030000000000000057", "5757575757575757, 575757575757575757"})
+    void aWaiverIsAddedToTheHeartbeatAndRemovedFromTheReply(String plain, String waived) {
+        assertThat(LeaseWaiver.addTo(new Message.Heartbeat(1, 2, 5, 7, bytes(plain))))
+                .isEqualTo(new Message.Heartbeat(1, 2, 5, 7, bytes(waived)));
+        assertThat(LeaseWaiver.isIn(bytes(waived))).isTrue();
+        assertThat(LeaseWaiver.isIn(bytes(plain))).isFalse();
+        assertThat(LeaseWaiver.removeFrom(reply(waived))).isEqualTo(reply(plain));
+        assertThat(LeaseWaiver.removeFrom(reply(plain))).isEqualTo(reply(plain));
+    }
+}

@@ -1,0 +1,33 @@
+package dev.coracle.node.internal.request;
+
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Collects how requests end. */
+public final class RecordingReply implements Reply<@Nullable Object> {
+    final List<@Nullable Object> results = new ArrayList<>();
+    final List<Failure> failures = new ArrayList<>();
+
+    @Override
+    public void done(@Nullable Object result) {
+        results.add(result);
+    }
+
+    @Override
+    public void failed(Failure failure) {
+        failures.add(failure);
+    }
+
+    Request.Proposal proposal(long deadlineNanos) {
+        return new Request.Proposal(new byte[10], null, deadlineNanos, this);
+    }
+
+    public Request.Proposal at(long term, long index) {
+        Request.Proposal proposal = proposal(0);
+        proposal.setPosition(term, index);
+        return proposal;
+    }
+}

@@ -1,0 +1,80 @@
+package dev.coracle.node.internal.snapshot;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.coracle.node.NodeConfig;
+import dev.coracle.node.NodeConfigs;
+import dev.coracle.raft.ConfState;
+import dev.coracle.raft.SnapshotMetadata;
+import org.junit.jupiter.api.Test;
+
+class SnapshotScheduleTest {
+    private static final int ENTRY_BYTES = 1_000;
+
+    private static SnapshotSchedule schedule(int growthPercent) {
+        NodeConfig config = NodeConfig.builder()
+                .id(1)
+                .clock(() -> 0)
+                .snapshotEntries(100)
+                .snapshotGrowthPercent(growthPercent)
+                .build();
+        return new SnapshotSchedule(NodeConfigs.settingsOf(config), SnapshotMetadata.EMPTY);
+    }
+
+    /** Applies entries of a state that keeps them all, and returns how many bytes its snapshots took together. */
+    private static long grow(SnapshotSchedule schedule, long stateBytes) {
+        long written = 0;
+        long index = 0;
+        for (long state = 0; state < stateBytes; state += ENTRY_BYTES) {
+            index++;
+            schedule.count(ENTRY_BYTES);
+            if (schedule.isDue(0)) {
+                schedule.begin();
+                schedule.advanceTo(new SnapshotMetadata(index, 1, ConfState.EMPTY), state);
+                assertThat(schedule.finish(index)).isEmpty();
+                written += state;
+            }
+        }
+        return written;
+    }
+
+    @Test
+    void snapshotsOfAGrowingStateBecomeRarer() {
+        long state = 30 * SnapshotSchedule.SMALL_BYTES;
+        long small = SnapshotSchedule.SMALL_BYTES * SnapshotSchedule.SMALL_BYTES / (100 * ENTRY_BYTES);
+        assertThat(grow(schedule(50), state)).isLessThan(3 * state + small);
+        assertThat(grow(schedule(0), state)).isGreaterThan(100 * state);
+    }
+
+    @Test
+    void onlyDefaultLimitsWaitForTheLogToGrow() {
+        assertThat(entriesUntilDue(NodeConfig.builder().snapshotEntries(100))).isEqualTo(100);
+        assertThat(entriesUntilDue(NodeConfig.builder().snapshotEntries(50_000)))
+                .isEqualTo(50_000);
+        assertThat(entriesUntilDue(NodeConfig.builder().snapshotBytes(7 * ENTRY_BYTES)))
+                .isEqualTo(7);
+        assertThat(entriesUntilDue(NodeConfig.builder())).isEqualTo(500_000);
+    }
+
+    private static int entriesUntilDue(NodeConfig.Builder config) {
+        SnapshotSchedule schedule =
+                new SnapshotSchedule(NodeConfigs.settingsOf(config.id(1).build()), SnapshotMetadata.EMPTY);
+        schedule.advanceTo(new SnapshotMetadata(1, 1, ConfState.EMPTY), 1_000_000L * ENTRY_BYTES);
+        int entries = 0;
+        for (; !schedule.isDue(0); entries++) {
+            schedule.count(ENTRY_BYTES);
+        }
+        return entries;
+    }
+
+    @Test
+    void snapshotsOfASmallStateFollowTheEntryLimit() {
+        SnapshotSchedule schedule = schedule(50);
+        schedule.advanceTo(new SnapshotMetadata(1, 1, ConfState.EMPTY), SnapshotSchedule.SMALL_BYTES);
+        for (int i = 0; i < 100; i++) {
+            assertThat(schedule.isDue(0)).isFalse();
+            schedule.count(1);
+        }
+        assertThat(schedule.isDue(0)).isTrue();
+    }
+}
