@@ -282,6 +282,23 @@ public final class NodeConfig implements Cloneable {
             return this;
         }
 
+        /**
+         * Lowers the node's memory limits to suit a heap of this size: {@link #logCacheBytes} to a sixteenth of the heap,
+         * and {@link #maxInboundBytes} and {@link #maxInflightBytes} to an eighth each. The log cache keeps room for one
+         * message of {@link #maxSizePerMessage}, and the other two limits for two. No limit is raised. Call this method after
+         * setting those four values. A size of 0 stands for an unknown heap, and changes nothing.
+         */
+        public Builder heapBytes(long value) {
+            if (value > 0) {
+                long share = Math.max(value / 8, 2 * Math.min(settings.maxSizePerMessage, Long.MAX_VALUE / 2));
+                settings.logCacheBytes = Math.min(settings.logCacheBytes, share / 2);
+                settings.usedLogCacheBytes = Math.min(settings.usedLogCacheBytes, settings.logCacheBytes);
+                settings.maxInboundBytes = Math.min(settings.maxInboundBytes, share);
+                settings.maxInflightBytes = Math.min(settings.maxInflightBytes, Math.max(share, settings.maxSizePerMessage));
+            }
+            return this;
+        }
+
         /** How many snapshots are kept. Greater than 0, default 2. */
         public Builder keptSnapshots(int value) {
             settings.keptSnapshots = value;

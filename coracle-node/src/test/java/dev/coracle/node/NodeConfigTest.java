@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.coracle.raft.Bootstrap;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.ConfState;
+import dev.coracle.node.internal.base.NodeSettings;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
@@ -68,5 +69,21 @@ class NodeConfigTest {
         assertThat(config.settings.preVote).isTrue();
         assertThat(config.settings.checkQuorum).isTrue();
         assertThat(config.settings.stepDownOnRemoval).isTrue();
+    }
+
+    @Test
+    void aSmallHeapLowersTheMemoryLimits() {
+        NodeSettings settings = NodeConfig.builder().id(1).heapBytes(128 << 20).build().settings;
+        assertThat(settings.logCacheBytes).isEqualTo(8 << 20);
+        assertThat(settings.usedLogCacheBytes).isEqualTo(2 << 20);
+        assertThat(settings.maxInboundBytes).isEqualTo(16 << 20);
+        assertThat(settings.maxInflightBytes).isEqualTo(16 << 20);
+    }
+
+    @Test
+    void aHeapLimitLeavesRoomForMessagesOfAnySize() {
+        NodeConfig.Builder builder =
+                NodeConfig.builder().id(1).maxSizePerMessage(Long.MAX_VALUE).maxInflightBytes(Long.MAX_VALUE);
+        assertThat(builder.heapBytes(1).build().settings.maxInboundBytes).isEqualTo(64 << 20);
     }
 }
