@@ -15,6 +15,8 @@
     <micrometer.version>1.15.12</micrometer.version>
     <spring-integration.version>6.5.10</spring-integration.version>
     <shedlock.version>6.10.0</shedlock.version>
+    <!-- The last version that was published. -->
+    <shedlock-test-support.version>6.6.1</shedlock-test-support.version>
     <spring-boot-4.version>4.2.0</spring-boot-4.version>
     <spring-7.version>7.1.0</spring-7.version>
     <spring-integration-7.version>7.2.0</spring-integration-7.version>
@@ -50,6 +52,13 @@
     <dependency><groupId>org.springframework</groupId><artifactId>spring-test</artifactId><version>${spring.version}</version><scope>test</scope></dependency>
     <dependency><groupId>org.springframework</groupId><artifactId>spring-webmvc</artifactId><version>${spring.version}</version><scope>test</scope></dependency>
     <dependency><groupId>net.javacrumbs.shedlock</groupId><artifactId>shedlock-spring</artifactId><version>${shedlock.version}</version><scope>test</scope></dependency>
+    <dependency>
+      <groupId>net.javacrumbs.shedlock</groupId>
+      <artifactId>shedlock-test-support</artifactId>
+      <version>${shedlock-test-support.version}</version>
+      <scope>test</scope>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
     <dependency><groupId>jakarta.servlet</groupId><artifactId>jakarta.servlet-api</artifactId><version>6.1.0</version><scope>test</scope></dependency>
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId><scope>test</scope></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>test</scope></dependency>
@@ -88,7 +97,8 @@
                 <classpathDependencyExclude>org.springframework.integration:*</classpathDependencyExclude>
                 <classpathDependencyExclude>io.micrometer:*</classpathDependencyExclude>
                 <classpathDependencyExclude>io.projectreactor:*</classpathDependencyExclude>
-                <classpathDependencyExclude>net.javacrumbs.shedlock:*</classpathDependencyExclude>
+                <classpathDependencyExclude>net.javacrumbs.shedlock:shedlock-core</classpathDependencyExclude>
+                <classpathDependencyExclude>net.javacrumbs.shedlock:shedlock-spring</classpathDependencyExclude>
               </classpathDependencyExcludes>
               <additionalClasspathDependencies>
                 <additionalClasspathDependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-actuator-autoconfigure</artifactId><version>${spring-boot-4.version}</version></additionalClasspathDependency>

@@ -50,7 +50,7 @@ public class StoreAutoConfiguration {
                 ConfigurableListableBeanFactory beans,
                 ObjectProvider<SslBundles> bundles,
                 ObjectProvider<StoreObserver> observer) {
-            closeAfterExecutors(beans);
+            closeAfterExecutors(BEAN, beans);
             RaftProperties properties = shared.store();
             try {
                 PropertyCheck.run(Group.STORE, properties, environment, false);
@@ -75,13 +75,13 @@ public class StoreAutoConfiguration {
                 throw new MemberNotStartedException(SUBJECT, e);
             }
         }
+    }
 
-        /** An executor may wait for its tasks when it is destroyed. They still need their locks, and must release them. */
-        private static void closeAfterExecutors(ConfigurableListableBeanFactory beans) {
-            for (Class<?> type : List.of(Executor.class, TaskScheduler.class)) {
-                for (String name : beans.getBeanNamesForType(type, false, false)) {
-                    beans.registerDependentBean(BEAN, name);
-                }
+    /** An executor may wait for its tasks when it is destroyed. They still need their locks, and must release them. */
+    static void closeAfterExecutors(String bean, ConfigurableListableBeanFactory beans) {
+        for (Class<?> type : List.of(Executor.class, TaskScheduler.class)) {
+            for (String name : beans.getBeanNamesForType(type, false, false)) {
+                beans.registerDependentBean(bean, name);
             }
         }
     }

@@ -2,6 +2,8 @@ package dev.coracle.spring;
 
 import dev.coracle.store.Store;
 import net.javacrumbs.shedlock.core.LockProvider;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -27,11 +29,25 @@ class StoreLocksAutoConfiguration {
 
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(LockProvider.class)
-    @ConditionalOnMissingBean(LockProvider.class)
     static class ShedLock {
         @Bean
+        @ConditionalOnMissingBean(LockProvider.class)
         StoreLockProvider coracleLockProvider(Store store) {
             return new StoreLockProvider(store);
+        }
+
+        /** Schedulers interrupt their tasks first. Then each provider, the application's too, waits for the tasks' releases. */
+        @Bean
+        static BeanPostProcessor coracleLockProviderOrder(ConfigurableListableBeanFactory beans) {
+            return new BeanPostProcessor() {
+                @Override
+                public Object postProcessAfterInitialization(Object bean, String name) {
+                    if (bean instanceof StoreLockProvider) {
+                        StoreAutoConfiguration.closeAfterExecutors(name, beans);
+                    }
+                    return bean;
+                }
+            };
         }
     }
 }

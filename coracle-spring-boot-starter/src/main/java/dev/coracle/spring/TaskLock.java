@@ -11,6 +11,7 @@ import java.util.HexFormat;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import net.javacrumbs.shedlock.core.AbstractSimpleLock;
@@ -36,8 +37,11 @@ final class TaskLock {
     private final LongSupplier nanoTime;
     private final String owner = Utils.getHostname() + " " + UUID.randomUUID();
     private final AtomicLong writes = new AtomicLong();
+    private final TaskRuns runs;
+    private final AtomicBoolean ended = new AtomicBoolean();
 
-    TaskLock(Keys keys, String name, LongSupplier nanoTime) {
+    TaskLock(Keys keys, String name, LongSupplier nanoTime, TaskRuns runs) {
+        this.runs = runs;
         this.keys = keys;
         this.nanoTime = nanoTime;
         key = "shedlock:" + name;
@@ -46,15 +50,31 @@ final class TaskLock {
 
     Optional<SimpleLock> acquire(LockConfiguration times) {
         Op.Put put = nextPut(atMostFor(times));
+        if (!runs.maybeBegin()) {
+            return Optional.empty();
+        }
         long sentNanos = nanoTime.getAsLong();
-        Result.Txn result;
+        Optional<SimpleLock> lock = Optional.empty();
         try {
-            result = run("take", Op.when(Compare.absent(span)).then(put));
+            Result.Txn result = run("take", Op.when(Compare.absent(span)).then(put));
+            if (result.succeeded()) {
+                lock = new Held(times, result.revision(), sentNanos).ifInTime();
+            }
+            return lock;
         } catch (LockException e) {
             withdraw(put.value());
             throw e;
+        } finally {
+            if (lock.isEmpty()) {
+                endRun();
+            }
         }
-        return result.succeeded() ? new Held(times, result.revision(), sentNanos).ifInTime() : Optional.empty();
+    }
+
+    private void endRun() {
+        if (ended.compareAndSet(false, true)) {
+            runs.end();
+        }
     }
 
     /** Tries once to free a lock that may have been taken for a task that does not run. */
@@ -114,14 +134,31 @@ final class TaskLock {
 
         @Override
         protected Optional<SimpleLock> doExtend(LockConfiguration times) {
+            Duration atMostFor = atMostFor(times);
             long nowNanos = nanoTime.getAsLong();
-            return run("extend", keepFor(atMostFor(times))).succeeded()
+            // The store may keep the key a little longer, but ShedLock's contract is that a lock ends with its time.
+            Optional<SimpleLock> extended = isPositive(restOf(lockConfiguration.getLockAtMostFor()))
+                            && run("extend", keepFor(atMostFor)).succeeded()
                     ? new Held(times, createRevision, nowNanos).ifInTime()
                     : Optional.empty();
+            if (extended.isEmpty()) {
+                endRun();
+            }
+            return extended;
         }
 
         @Override
         protected void doUnlock() {
+            runs.release(() -> {
+                try {
+                    release();
+                } finally {
+                    endRun();
+                }
+            });
+        }
+
+        private void release() {
             Duration rest = restOf(lockConfiguration.getLockAtLeastFor());
             Op.Txn release = isPositive(rest) ? keepFor(rest) : Op.when(isOwn()).then(Op.delete(span));
             if (!run("release", release).succeeded()) {

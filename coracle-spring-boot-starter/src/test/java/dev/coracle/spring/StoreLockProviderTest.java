@@ -9,6 +9,7 @@ import dev.coracle.store.Keys;
 import dev.coracle.store.Op;
 import dev.coracle.store.Result;
 import dev.coracle.store.Span;
+import dev.coracle.store.Store;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.Instant;
@@ -17,8 +18,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockExtender;
@@ -29,9 +32,14 @@ import net.javacrumbs.shedlock.spring.annotation.SchedulerLock;
 import net.javacrumbs.shedlock.support.LockException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.scheduling.TaskScheduler;
+import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 
 class StoreLockProviderTest {
     @RegisterExtension
@@ -190,6 +198,60 @@ class StoreLockProviderTest {
         };
         assertThat(lock(HOUR, Duration.ZERO)).isEmpty();
         assertThatThrownBy(() -> lock(Duration.ZERO, Duration.ZERO)).hasMessageContaining("lockAtMostFor: PT0S of");
+    }
+
+    @Test
+    void aLockIsNotExtendedAfterItsTimeThoughItsKeyIsStillThere() {
+        SimpleLock lock = lock(HOUR, Duration.ZERO).orElseThrow();
+        nowNanos += HOUR.toNanos();
+        assertThat(lock.extend(HOUR.multipliedBy(2), Duration.ZERO)).isEmpty();
+        assertThat(ttl()).isEqualTo(HOUR);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aTaskThatIsInterruptedAtShutdownReleasesItsLockBeforeTheStoreCloses(boolean ownProvider) throws Exception {
+        ThreadPoolTaskScheduler scheduler = new ThreadPoolTaskScheduler();
+        // With this, Spring interrupts the tasks when it destroys the scheduler, and does not wait for them.
+        scheduler.setAcceptTasksAfterContextClose(true);
+        ApplicationContextRunner application = CLUSTER.application().withBean(TaskScheduler.class, () -> scheduler);
+        LockConfiguration times = new LockConfiguration(Instant.now(), name, HOUR, Duration.ZERO);
+        CompletableFuture<Boolean> released = new CompletableFuture<>();
+
+        (ownProvider ? application.withUserConfiguration(OwnProvider.class) : application).run(context -> {
+            LockProvider locks = context.getBean(LockProvider.class);
+            SimpleLock lock = locks.lock(times).orElseThrow();
+            CountDownLatch running = new CountDownLatch(1);
+            scheduler.execute(() -> {
+                running.countDown();
+                while (!Thread.currentThread().isInterrupted()) {
+                    LockSupport.park();
+                }
+                var unused = released.completeAsync(() -> unlockOnceClosing(locks, lock), Runnable::run);
+            });
+            running.await();
+        });
+
+        assertThat(released).succeedsWithin(30, TimeUnit.SECONDS);
+        assertThat(entry()).isEmpty();
+    }
+
+    /** Cleans up for as long as the provider gives out locks, so that the store would be closed first if nothing waited. */
+    private static boolean unlockOnceClosing(LockProvider locks, SimpleLock lock) {
+        LockConfiguration probe = new LockConfiguration(Instant.now(), "probe", HOUR, Duration.ZERO);
+        for (Optional<SimpleLock> other = locks.lock(probe); other.isPresent(); other = locks.lock(probe)) {
+            other.get().unlock();
+        }
+        lock.unlock();
+        return true;
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    static class OwnProvider {
+        @Bean
+        LockProvider locks(Store store) {
+            return new StoreLockProvider(store);
+        }
     }
 
     @Test

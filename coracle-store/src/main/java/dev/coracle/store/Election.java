@@ -29,8 +29,8 @@ public interface Election {
      *
      * <p>The application's own interrupt ends this call. After a loss, that is recognized only as a second interrupt: the task
      * throws {@link InterruptedException} and the thread's flag is set as well. So a task should let the exception pass, and
-     * not set the flag itself. Two interrupts that the task has not taken count as one, and the call then campaigns again; to
-     * end it for certain, close the store or let the task return at once.
+     * not set the flag itself. Two interrupts that the task has not taken count as one, and the call then campaigns again.
+     * Closing the store ends it for certain.
      */
     void runWhileLeader(String value, Task task) throws InterruptedException;
 
