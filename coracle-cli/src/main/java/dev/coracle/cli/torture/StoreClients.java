@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -34,18 +35,19 @@ final class StoreClients implements AutoCloseable {
     private final List<Store> stores = new ArrayList<>();
     private final List<Repeated> threads = new ArrayList<>();
 
-    /** The store's revision. Asks again while the cluster fails, for up to a minute. */
     static long revision(Store store) {
         return patiently(store::status).revision();
     }
 
-    private static <T> T patiently(Supplier<T> read) {
+    /** Makes a call that does no harm twice. Repeats it while the cluster fails, for up to a minute. */
+    static <T> T patiently(Supplier<T> call) {
         long beginNanos = System.nanoTime();
         while (true) {
             try {
-                return read.get();
-            } catch (RaftException e) {
-                if (System.nanoTime() - beginNanos > PATIENCE.toNanos()) {
+                return call.get();
+            } catch (RaftException | CompletionException e) {
+                boolean clusterFailed = e instanceof RaftException || e.getCause() instanceof RaftException;
+                if (!clusterFailed || System.nanoTime() - beginNanos > PATIENCE.toNanos()) {
                     throw e;
                 }
             }

@@ -28,6 +28,10 @@ final class StoreProcesses {
     static final String PART = "--part";
 
     private static final int HOLDERS = 3;
+
+    /** Less than the store's default limits add up to. It overrides the heap of {@link ThisProgram#SMALL}. */
+    private static final String HEAP = "-Xmx128m";
+
     private static final int LAST_PORT = 32_767;
     private static final Duration START_TIMEOUT = Duration.ofMinutes(2);
 
@@ -47,7 +51,7 @@ final class StoreProcesses {
     /**
      * Is one of the processes, until the standard input ends.
      *
-     * @param part the members' addresses; for a member also its index and its directory
+     * @param part the members' addresses; for a member also its index, its directory and its address for etcd's API
      */
     static void play(List<String> part, Consumer<String> out) throws IOException, InterruptedException {
         List<String> addresses = List.of(part.get(0).split(",", -1));
@@ -58,20 +62,25 @@ final class StoreProcesses {
         }
         TortureCommand.endWithInput(System.in, Thread.currentThread());
         try {
-            StoreMemberProgram.run(Integer.parseInt(part.get(1)), addresses, Path.of(part.get(2)), out);
+            StoreMemberProgram.run(Integer.parseInt(part.get(1)), addresses, Path.of(part.get(2)), part.get(3), out);
         } catch (StartException | StorageException e) {
             throw new IOException(e);
         }
     }
 
-    /** Starts all, and returns the addresses of the members once they serve and the holders have reached them. */
-    List<String> start(Evidence evidence) throws IOException, ShellException, InterruptedException {
-        List<String> addresses = freeAddresses(options.nodes());
+    /** Where the members listen: for each other and for Java's clients, and for etcd's clients. */
+    record Addresses(List<String> raft, List<String> etcd) {}
+
+    /** Starts all, and returns once the members serve and the holders have reached them. */
+    Addresses start(Evidence evidence) throws IOException, ShellException, InterruptedException {
+        List<String> free = freeAddresses(2 * options.nodes());
+        List<String> addresses = free.subList(0, options.nodes());
+        List<String> etcd = free.subList(options.nodes(), free.size());
         String all = String.join(",", addresses);
         for (int i = 0; i < addresses.size(); i++) {
             String name = "member-" + (i + 1);
             String data = options.folder().resolve(name).toString();
-            members.add(start(name, role -> roles.put(name, role), all, String.valueOf(i), data));
+            members.add(start(name, role -> roles.put(name, role), all, String.valueOf(i), data, etcd.get(i)));
         }
         awaitMembers();
         for (int i = 0; i < HOLDERS; i++) {
@@ -81,7 +90,7 @@ final class StoreProcesses {
         if (!await(START_TIMEOUT, () -> evidence.watchers.count() == HOLDERS)) {
             throw new IOException("the holders have not connected after " + Torture.text(START_TIMEOUT));
         }
-        return addresses;
+        return new Addresses(addresses, etcd);
     }
 
     /** The ports lie below those that the system assigns, so that no other socket is given one while its member is down. */
@@ -101,7 +110,9 @@ final class StoreProcesses {
     }
 
     private Child start(String name, Consumer<String> onReport, String... part) throws IOException {
-        List<String> command = new ArrayList<>(ThisProgram.command(ThisProgram.SMALL, options.mainClass()));
+        List<String> jvmOptions = new ArrayList<>(ThisProgram.SMALL);
+        jvmOptions.add(HEAP);
+        List<String> command = new ArrayList<>(ThisProgram.command(jvmOptions, options.mainClass()));
         command.addAll(List.of("torture", PART));
         command.addAll(List.of(part));
         Child child = new Child(name, command, options.folder(), onReport);

@@ -2,6 +2,7 @@ package dev.coracle.cli.torture;
 
 import dev.coracle.cli.torture.Shell.ShellException;
 import dev.coracle.cli.torture.Torture.Check;
+import dev.coracle.store.Store;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -11,6 +12,9 @@ import java.util.function.Consumer;
 /** A run against the store: members and holders are started, killed and paused, and their reports are judged. */
 final class StoreTorture implements Run {
     private static final Duration CALM_TIMEOUT = Duration.ofMinutes(1);
+
+    /** How often the crowd's lock must be handed over after the last fault. */
+    private static final int CALM_HANDOVERS = 50;
 
     private final Torture.Options options;
     private final Consumer<String> out;
@@ -25,20 +29,50 @@ final class StoreTorture implements Run {
 
     @Override
     public List<Check> run() throws IOException, ShellException, InterruptedException {
-        try (StoreClients clients = new StoreClients()) {
+        try {
             out.accept("Starting " + options.nodes() + " members of a store, and holders with leases of "
                     + Torture.text(HolderProgram.LEASE) + ", in " + options.folder());
-            clients.start(processes.start(evidence), options.seed());
-            out.accept("Torturing them for " + Torture.text(options.time()) + ", seed " + options.seed());
-            boolean gotTurns = new StoreNemesis(processes, evidence, options.seed(), out).run(options.time());
+            StoreProcesses.Addresses addresses = processes.start(evidence);
+            List<Check> checks = new ArrayList<>();
+            try (Store store = Store.connect(addresses.raft());
+                    StalledReaders readers = new StalledReaders(addresses.etcd())) {
+                readers.start(store);
+                checks.addAll(injectFaults(addresses.raft()));
+                checks.add(readers.othersAreServed());
+                out.accept("Filling the store");
+                checks.add(new FullStore(processes, store, options.seed()).run());
+            }
+            out.accept("");
+            checks.forEach(check -> out.accept(check.line()));
+            out.accept("");
+            return checks;
+        } finally {
+            kill();
+        }
+    }
+
+    /** Kills and pauses members and holders while clients and a crowd use the store. Ends the holders afterwards. */
+    private List<Check> injectFaults(List<String> addresses) throws IOException, ShellException, InterruptedException {
+        try (StoreClients clients = new StoreClients()) {
+            clients.start(addresses, options.seed());
+            List<Check> checks = new ArrayList<>();
+            try (Crowd crowd = new Crowd(addresses, evidence.holds)) {
+                crowd.start();
+                out.accept("Torturing them for " + Torture.text(options.time()) + ", seed " + options.seed());
+                boolean gotTurns = new StoreNemesis(processes, evidence, options.seed(), out).run(options.time());
+                checks.add(new Check(
+                        "waiting holders get their turn", gotTurns, gotTurns ? "in every round" : "one did not"));
+                long expected = crowd.handovers() + CALM_HANDOVERS;
+                checks.add(crowd.outlastsTheFaults(processes.await(CALM_TIMEOUT, () -> crowd.handovers() >= expected)));
+            }
 
             long revision = clients.stop();
             processes.await(
                     CALM_TIMEOUT, () -> evidence.watchers.behind(revision).isEmpty());
             processes.holders.forEach(Child::kill);
             processes.holders.forEach(Child::awaitReports);
-            List<Check> checks = new ArrayList<>(List.of(
-                    new Check("waiting holders get their turn", gotTurns, gotTurns ? "in every round" : "one did not"),
+
+            checks.addAll(List.of(
                     evidence.holds.neverTwo(),
                     evidence.holds.tokensRise(),
                     evidence.resources.lateWritesAreRefused(),
@@ -46,12 +80,7 @@ final class StoreTorture implements Run {
                     evidence.holds.freeAfterDeaths(),
                     evidence.watchers.noGapOrRepetition(revision)));
             checks.addAll(clients.judge(options.folder(), out));
-            out.accept("");
-            checks.forEach(check -> out.accept(check.line()));
-            out.accept("");
             return checks;
-        } finally {
-            kill();
         }
     }
 

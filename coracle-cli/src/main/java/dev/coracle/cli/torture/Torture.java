@@ -87,7 +87,7 @@ final class Torture implements Run {
     /** Something that had to hold, whether it did, and what was found. */
     record Check(String what, boolean held, String found) {
         /** A check of so many cases. Without any it fails, since it has shown nothing. */
-        static Check of(String what, int cases, String unit, List<String> violations) {
+        static Check of(String what, long cases, String unit, List<String> violations) {
             if (violations.isEmpty()) {
                 return new Check(what, cases > 0, String.format(Locale.ROOT, "%,d %s", cases, unit));
             }

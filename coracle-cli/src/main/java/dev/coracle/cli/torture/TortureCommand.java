@@ -118,13 +118,14 @@ public final class TortureCommand implements Callable<Integer> {
             names = "--store",
             description =
                     "Instead of memstores: members of a store, 3 by default, and processes that hold its locks and lead its"
-                            + " elections. All are killed and paused, and write to a resource that checks tokens.")
+                            + " elections. All are killed and paused, and write to a resource that checks tokens. The"
+                            + " members have small heaps, and serve a crowd of waiters and readers that stall.")
     private boolean isOfStore;
 
     @Option(
             names = StoreProcesses.PART,
             hidden = true,
-            arity = "1..3",
+            arity = "1..4",
             description = "This process is a member or a holder of a tortured store.")
     private @Nullable List<String> part;
 

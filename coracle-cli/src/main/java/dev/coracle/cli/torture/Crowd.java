@@ -1,0 +1,82 @@
+package dev.coracle.cli.torture;
+
+import com.google.protobuf.ByteString;
+import dev.coracle.cli.torture.Torture.Check;
+import dev.coracle.store.Hold;
+import dev.coracle.store.HoldLostException;
+import dev.coracle.store.Span;
+import dev.coracle.store.Store;
+import dev.coracle.store.Watch;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
+
+/** One connected process with a long queue at one lock, and with many watches of ranges in which nothing happens. */
+final class Crowd implements AutoCloseable {
+    private static final String LOCK = "crowd";
+    private static final int WAITERS = 2000;
+    private static final int WATCHES = 5000;
+
+    /** Slows the handovers down, so that the history of a small heap still reaches back to a paused watcher. */
+    private static final int HOLD_MILLIS = 20;
+
+    private final Store store;
+    private final Holds holds;
+    private final List<Repeated> waiters = new ArrayList<>();
+    private final List<Watch> watches = new ArrayList<>();
+    private final AtomicLong handovers = new AtomicLong();
+
+    Crowd(List<String> addresses, Holds holds) {
+        this.store = Store.connect(addresses);
+        this.holds = holds;
+    }
+
+    void start() {
+        long from = StoreClients.revision(store) + 1;
+        for (int i = 0; i < WATCHES; i++) {
+            // The ends have no common prefix, so only a search by range tells that no event concerns the watch.
+            Span range = new Span(ByteString.copyFromUtf8("x" + i), ByteString.copyFromUtf8("y"));
+            watches.add(store.keys().watch(range, from, events -> {}));
+        }
+        for (int i = 0; i < WAITERS; i++) {
+            waiters.add(Repeated.start(LOCK, this::takeTurn));
+        }
+    }
+
+    private void takeTurn() throws InterruptedException {
+        try (Hold hold = store.lock(LOCK).acquire()) {
+            long beginNanos = System.nanoTime();
+            Thread.sleep(HOLD_MILLIS);
+            long endNanos = System.nanoTime();
+            if (hold.isValid()) {
+                holds.valid(LOCK, "the crowd", hold.token(), beginNanos, endNanos);
+                handovers.incrementAndGet();
+            }
+        } catch (HoldLostException e) {
+            // The members were away for longer than the lease. The waiter queues again.
+        }
+    }
+
+    long handovers() {
+        return handovers.get();
+    }
+
+    /** @param moves whether the lock was still handed over after the last fault */
+    Check outlastsTheFaults(boolean moves) {
+        List<String> violations = new ArrayList<>(moves ? List.of() : List.of("the queue stands still"));
+        Stream.concat(waiters.stream().map(Repeated::ended), watches.stream().map(Watch::ended))
+                .filter(CompletableFuture::isDone)
+                .forEach(ended -> violations.add("a waiter or a watch has ended: "
+                        + ended.handle((result, failure) -> String.valueOf(failure))
+                                .join()));
+        return Check.of("a crowd keeps waiting and watching", handovers.get(), "handovers", violations);
+    }
+
+    @Override
+    public void close() {
+        waiters.forEach(Repeated::stop);
+        store.close();
+    }
+}

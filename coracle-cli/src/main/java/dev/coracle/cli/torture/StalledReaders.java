@@ -1,0 +1,172 @@
+package dev.coracle.cli.torture;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
+import dev.coracle.cli.torture.Torture.Check;
+import dev.coracle.store.Op;
+import dev.coracle.store.Store;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.netty.NettyChannelBuilder;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Clients of etcd's API that ask each member for large ranges and for all events, and never read the responses. Together
+ * they ask for more than a member's heap. They connect again from time to time, since members restart and end such calls.
+ */
+final class StalledReaders implements AutoCloseable {
+    private static final MethodDescriptor<ByteString, ByteString> RANGE = method("etcdserverpb.KV/Range");
+    private static final MethodDescriptor<ByteString, ByteString> WATCH = method("etcdserverpb.Watch/Watch");
+
+    private static final int LARGE_VALUES = 4;
+    private static final int VALUE_BYTES = 256 << 10;
+    private static final int RANGES = 200;
+    private static final int WATCHES = 100;
+    private static final int WINDOW_BYTES = 16 << 10;
+    private static final int CONNECTION_SECONDS = 15;
+    private static final int PATIENCE_SECONDS = 60;
+
+    private final List<String> addresses;
+    private final List<Repeated> threads = new ArrayList<>();
+
+    /** @param addresses where the members serve etcd's API */
+    StalledReaders(List<String> addresses) {
+        this.addresses = addresses;
+    }
+
+    void start(Store store) {
+        for (int i = 0; i < LARGE_VALUES; i++) {
+            Op.Put put = Op.put("large/" + i, "x".repeat(VALUE_BYTES));
+            StoreClients.patiently(() -> store.keys().put(put).join());
+        }
+        addresses.forEach(address -> threads.add(Repeated.start("stalled reader", () -> stall(address))));
+    }
+
+    private static void stall(String address) throws InterruptedException {
+        // No response is ever requested, so gRPC stops reading when the window is full.
+        ClientCall.Listener<ByteString> deaf = new ClientCall.Listener<>() {};
+        ManagedChannel channel = connect(address);
+        try {
+            for (int i = 0; i < RANGES; i++) {
+                send(channel, RANGE, largeRange(), deaf);
+            }
+            for (int i = 0; i < WATCHES; i++) {
+                // A WatchRequest with a create_request for all keys.
+                send(channel, WATCH, message(range("\0", "\0")), deaf);
+            }
+            channel.awaitTermination(CONNECTION_SECONDS, TimeUnit.SECONDS);
+        } finally {
+            channel.shutdownNow();
+        }
+    }
+
+    private static ClientCall<ByteString, ByteString> send(
+            ManagedChannel channel,
+            MethodDescriptor<ByteString, ByteString> method,
+            ByteString request,
+            ClientCall.Listener<ByteString> listener) {
+        ClientCall<ByteString, ByteString> call = channel.newCall(
+                method, CallOptions.DEFAULT.withWaitForReady().withDeadlineAfter(PATIENCE_SECONDS, TimeUnit.SECONDS));
+        call.start(listener, new Metadata());
+        call.sendMessage(request);
+        call.halfClose();
+        return call;
+    }
+
+    /** Reads the large range from each member, through a connection that does read. Call it when all members serve. */
+    Check othersAreServed() {
+        List<String> violations = new ArrayList<>();
+        for (String address : addresses) {
+            ManagedChannel channel = connect(address);
+            try {
+                read(channel).ifPresent(fault -> violations.add(address + ": " + fault));
+            } finally {
+                channel.shutdownNow();
+            }
+        }
+        return Check.of("readers that stall keep nobody out", addresses.size(), "members", violations);
+    }
+
+    /** Returns what is wrong with the response, if anything is. */
+    private static Optional<String> read(ManagedChannel channel) {
+        CompletableFuture<Optional<String>> fault = new CompletableFuture<>();
+        ClientCall.Listener<ByteString> listener = new ClientCall.Listener<>() {
+            @Override
+            public void onMessage(ByteString response) {
+                boolean whole = response.size() >= LARGE_VALUES * VALUE_BYTES;
+                fault.complete(whole ? Optional.empty() : Optional.of("only " + response.size() + " bytes came"));
+            }
+
+            @Override
+            public void onClose(Status status, Metadata trailers) {
+                fault.complete(Optional.of(status.getCode() + ", " + status.getDescription()));
+            }
+        };
+        send(channel, RANGE, largeRange(), listener).request(1);
+        return fault.join();
+    }
+
+    private static ManagedChannel connect(String address) {
+        return NettyChannelBuilder.forTarget(address, InsecureChannelCredentials.create())
+                .proxyDetector(target -> null)
+                .flowControlWindow(WINDOW_BYTES)
+                .build();
+    }
+
+    private static ByteString largeRange() {
+        return range("large/", "large0");
+    }
+
+    /** A RangeRequest or a WatchCreateRequest, which both begin with a key and the end of its range. */
+    private static ByteString range(String key, String end) {
+        return message(ByteString.copyFromUtf8(key), ByteString.copyFromUtf8(end));
+    }
+
+    /** A protobuf message whose fields are numbered from 1. */
+    private static ByteString message(ByteString... fields) {
+        UnknownFieldSet.Builder message = UnknownFieldSet.newBuilder();
+        for (int i = 0; i < fields.length; i++) {
+            message.mergeLengthDelimitedField(i + 1, fields[i]);
+        }
+        return message.build().toByteString();
+    }
+
+    private static MethodDescriptor<ByteString, ByteString> method(String name) {
+        MethodDescriptor.Marshaller<ByteString> bytes = new MethodDescriptor.Marshaller<>() {
+            @Override
+            public InputStream stream(ByteString message) {
+                return message.newInput();
+            }
+
+            @Override
+            public ByteString parse(InputStream in) {
+                try {
+                    return ByteString.readFrom(in);
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e);
+                }
+            }
+        };
+        return MethodDescriptor.newBuilder(bytes, bytes)
+                .setFullMethodName(name)
+                .setType(MethodDescriptor.MethodType.BIDI_STREAMING)
+                .build();
+    }
+
+    @Override
+    public void close() {
+        threads.forEach(Repeated::stop);
+    }
+}
