@@ -146,15 +146,13 @@ public final class ClientRoute extends Route {
     public <T extends @Nullable Object> void send(Attempt<T> attempt, long leftNanos) {
         ClientTarget current = target;
         long clusterId = cluster.id();
+        if (current != null) {
+            current.retireIfUnwatched(attempt.tryDeadlineNanos() - leftNanos);
+        }
         if (current == null || !current.acceptsRequests() || current.found().clusterId() != clusterId) {
             // This parks the attempt; a successful search wakes it.
             attempt.failed(Replies.failure(Failure.Kind.NO_LEADER, noLeaderReason));
-            if (searchRequested.compareAndSet(false, true)) {
-                worker.execute(() -> {
-                    searchRequested.set(false);
-                    search();
-                });
-            }
+            requestSearch();
         } else if (ClusterIds.isRestored(clusterId) && unknownOutcomes.getOrDefault(attempt, clusterId) != clusterId) {
             // The attempt remembers that it may have been applied, so the caller gets an unknown outcome.
             attempt.failed(
@@ -202,6 +200,20 @@ public final class ClientRoute extends Route {
     }
 
     // ---- searches
+
+    private void requestSearch() {
+        if (searchRequested.compareAndSet(false, true)) {
+            try {
+                worker.execute(() -> {
+                    searchRequested.set(false);
+                    search();
+                });
+            } catch (OutOfMemoryError e) {
+                // The next try of a parked attempt asks again.
+                searchRequested.set(false);
+            }
+        }
+    }
 
     private void search() {
         long now = nanoTime();

@@ -44,6 +44,9 @@ final class ClientTarget {
     /** How often (10 s) to look for a direct route instead of a relay, and to refresh a busy leader's member list. */
     private static final int REFRESH_TICKS = 50;
 
+    /** After this time without a tick, the chain of ticks counts as broken. */
+    private static final long UNWATCHED_NANOS = 10 * TICK_NANOS;
+
     private static final Duration PING_TIMEOUT = Duration.ofSeconds(2);
 
     /** A pending call, which may be retried once the member has been silent for {@code retryAfterNanos}. */
@@ -77,6 +80,7 @@ final class ClientTarget {
 
     private volatile boolean repliedSinceTick;
     private volatile boolean silent;
+    private volatile long lastTickNanos;
 
     /** {@link MemberList#slowQuery} in the reply to the last ping. */
     private volatile long slowQuery;
@@ -86,7 +90,9 @@ final class ClientTarget {
     private long lastReplyTick;
     private long lastUsedTick;
     private int stalledTicks;
-    private boolean pinging;
+
+    /** No ping is sent before this tick. A ping whose end was lost, for want of memory, thus blocks no later ones. */
+    private long nextPingTick;
 
     /** Whether the member led at the last ping, so that a query may have begun since. False if it cannot tell of queries. */
     private boolean mayBeginQueries;
@@ -98,6 +104,7 @@ final class ClientTarget {
         this.route = route;
         this.caller = caller;
         this.callbacks = callbacks;
+        this.lastTickNanos = route.nanoTime();
     }
 
     private static boolean mayBeginQueries(MembersReply reply) {
@@ -120,6 +127,13 @@ final class ClientTarget {
     /** Stops accepting requests. Pending calls are still watched. */
     void retire() {
         retired = true;
+    }
+
+    /** Each tick schedules the next, so a full heap can end them. Nothing would notice then that the member hangs. */
+    void retireIfUnwatched(long nowNanos) {
+        if (nowNanos - lastTickNanos > UNWATCHED_NANOS) {
+            retire();
+        }
     }
 
     boolean hasSameLeader(MembersReply other) {
@@ -258,6 +272,7 @@ final class ClientTarget {
 
     private void tick() {
         ticks++;
+        lastTickNanos = route.nanoTime();
         if (repliedSinceTick) {
             repliedSinceTick = false;
             lastUsedTick = ticks;
@@ -325,14 +340,14 @@ final class ClientTarget {
     }
 
     private void ping() {
-        if (pinging) {
+        if (ticks < nextPingTick) {
             return;
         }
-        pinging = true;
+        nextPingTick = ticks + 2 * PING_TIMEOUT.toNanos() / TICK_NANOS;
         var unused = Calls.members(caller, found.clusterId(), found.address(), PING_TIMEOUT)
                 .whenComplete((list, error) -> route.schedule(
                         () -> {
-                            pinging = false;
+                            nextPingTick = 0;
                             if (error == null) {
                                 markAlive();
                                 MembersReply reply = new MembersReply(found.clusterId(), found.address(), list);

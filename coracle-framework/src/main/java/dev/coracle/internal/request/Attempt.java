@@ -160,6 +160,10 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
             return;
         }
         if (failure.certainty() == Failure.Certainty.UNKNOWN) {
+            if (task.hasTryTimeout() && lastUnknown != null && lastUnknown.leader() != failure.leader()) {
+                // What earlier leaders did says nothing about how slow this one is.
+                tryTimeoutNanos = route.firstTryNanos();
+            }
             lastUnknown = failure;
             // The leader may just be slow, and frequent retries would slow it further.
             tryTimeoutNanos = tryTimeoutNanos > Long.MAX_VALUE / 2 ? Long.MAX_VALUE : 2 * tryTimeoutNanos;

@@ -39,7 +39,18 @@ public final class OverrunWatchdog {
             }
             scheduled = true;
         }
-        route.schedule(this::check, CHECK_INTERVAL_NANOS);
+        scheduleCheck();
+    }
+
+    private void scheduleCheck() {
+        try {
+            route.schedule(this::check, CHECK_INTERVAL_NANOS);
+        } catch (OutOfMemoryError e) {
+            // The request can go on unwatched. The next one schedules the check.
+            synchronized (this) {
+                scheduled = false;
+            }
+        }
     }
 
     /** Called after the application's code; false if the request has failed meanwhile. */
@@ -52,6 +63,8 @@ public final class OverrunWatchdog {
         List<Request> overdue;
         boolean reschedule;
         synchronized (this) {
+            // Cleared first, in case a step below finds no memory.
+            scheduled = false;
             overdue = running.stream()
                     .filter(request -> route.hasStopped() || route.nanoTime() - request.deadlineNanos() >= 0)
                     .toList();
@@ -59,9 +72,9 @@ public final class OverrunWatchdog {
             reschedule = !running.isEmpty();
             scheduled = reschedule;
         }
-        overdue.forEach(Request::overran);
         if (reschedule) {
-            route.schedule(this::check, CHECK_INTERVAL_NANOS);
+            scheduleCheck();
         }
+        overdue.forEach(Request::overran);
     }
 }

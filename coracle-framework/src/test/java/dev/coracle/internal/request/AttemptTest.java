@@ -25,7 +25,9 @@ import dev.coracle.internal.version.VersionGate;
 import dev.coracle.node.Failure;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -58,6 +60,8 @@ class AttemptTest {
     /** Answers each try from a list, whose last answer is repeated. */
     private static final class Script extends Route implements RequestOrigin {
         private final Queue<byte[]> answers = new ArrayDeque<>();
+        private final List<Long> tryNanos = new ArrayList<>();
+        private long firstTryNanos = Long.MAX_VALUE;
         private long nowNanos;
 
         void answer(byte[]... next) {
@@ -67,6 +71,7 @@ class AttemptTest {
 
         @Override
         public <T> void send(Attempt<T> attempt, long leftNanos) {
+            tryNanos.add(leftNanos);
             attempt.onReply(answers.size() > 1 ? answers.remove() : answers.element(), 1);
         }
 
@@ -85,7 +90,7 @@ class AttemptTest {
 
         @Override
         public long firstTryNanos() {
-            return Long.MAX_VALUE;
+            return firstTryNanos;
         }
 
         @Override
@@ -150,6 +155,16 @@ class AttemptTest {
             script.answer(TaskCodec.failure(failure(Failure.Kind.TIMED_OUT)), TaskCodec.failure(failure(kind)));
             assertThat(certainty(opened().propose("x"))).as("%s", kind).isEqualTo(UNKNOWN);
         }
+    }
+
+    @Test
+    void triesGrowLongerOnlyAtOneLeader() {
+        byte[] first = TaskCodec.failure(new Failure(Failure.Kind.TIMED_OUT, 1, "silent"));
+        byte[] second = TaskCodec.failure(new Failure(Failure.Kind.TIMED_OUT, 2, "silent"));
+        script.firstTryNanos = 1000;
+        script.answer(first, first, first, second, RESULT);
+        assertThat(opened().propose("x")).isDone();
+        assertThat(script.tryNanos).containsExactly(1000L, 2000L, 4000L, 8000L, 2000L);
     }
 
     @Test
