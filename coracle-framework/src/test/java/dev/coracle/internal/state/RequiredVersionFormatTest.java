@@ -8,46 +8,58 @@ import dev.coracle.node.FileDisk;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The stored forms of a required version, which every later version must read. */
 class RequiredVersionFormatTest {
-    private static final Version REQUIRED = new Version(3, 7);
+    @ParameterizedTest
+    @CsvSource({
+        "3, false, 05, 02, 0000000300000007",
+        "3, true,  05, 02, 0000000400000007",
+        "5, false, 06, 03, 000000050000000700",
+        "5, true,  06, 03, 000000050000000701"
+    })
+    void theEntryAndTheMemberTable(int level, boolean onDisk, String type, String tableVersion, String bytes)
+            throws Exception {
+        Version required = new Version(level, onDisk, 7);
+        byte[] entry = HexFormat.of().parseHex("0201" + type + bytes);
+        assertThat(new Envelope.RequireVersion(required).encode()).isEqualTo(entry);
+        assertThat(Envelope.RequireVersion.in(entry)).isEqualTo(required);
 
-    @Test
-    void theEntry() {
-        byte[] entry = HexFormat.of().parseHex("0201050000000300000007");
-        assertThat(new Envelope.RequireVersion(REQUIRED).encode()).isEqualTo(entry);
-        assertThat(Envelope.RequireVersion.in(entry)).isEqualTo(REQUIRED);
-    }
-
-    @Test
-    void theMemberTable() throws Exception {
-        byte[] table = HexFormat.of().parseHex("02000000000000000100000000000000000000000300000007");
-        assertThat(MemberTable.EMPTY.withRequired(REQUIRED).encode()).isEqualTo(table);
+        byte[] table = HexFormat.of().parseHex(tableVersion + "0000000000000001" + "00000000" + "00000000" + bytes);
+        assertThat(MemberTable.EMPTY.withRequired(required).encode()).isEqualTo(table);
         assertThat(MemberTable.decode(table).withRequired(new Version(3, 6)).required())
-                .isEqualTo(REQUIRED);
+                .isEqualTo(required);
     }
 
-    @Test
-    void theClusterFile(@TempDir Path directory) throws Exception {
+    @ParameterizedTest
+    @CsvSource({
+        "3, false, 2, 3, , 7e2dc31b",
+        "3, true, 3, 4, , 4567cb89",
+        "5, false, 4, 5, on-disk=false, f2ffd3ba",
+        "5, true, 4, 5, on-disk=true, 2679e406"
+    })
+    void theClusterFile(
+            int level, boolean onDisk, int format, int number, String flag, String checksum, @TempDir Path directory)
+            throws Exception {
         String text = """
-                format=2
-                lowest-level=3
+                format=%d
+                lowest-level=%d
                 lowest-application-version=7
-                dialect=native
+                %sdialect=native
                 cluster-id=77
                 cluster-name=shop
                 node-id=1
                 incarnation=b
                 state=member
                 address=127.0.0.1:60061
-                crc32c=7e2dc31b
-                """;
+                crc32c=%s
+                """.formatted(format, number, flag == null ? "" : flag + "\n", checksum);
         Path path = Files.writeString(directory.resolve(ClusterFile.NAME), text);
         ClusterFile file = ClusterFile.read(new FileDisk(), directory);
-        assertThat(file.floor()).isEqualTo(REQUIRED);
+        assertThat(file.floor()).isEqualTo(new Version(level, onDisk, 7));
         file.write(new FileDisk(), directory);
         assertThat(path).hasContent(text);
     }

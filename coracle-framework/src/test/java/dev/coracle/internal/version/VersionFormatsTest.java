@@ -22,6 +22,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The bytes and names by which members state what they can read. Every later version must keep them. */
 class VersionFormatsTest {
@@ -56,6 +58,26 @@ class VersionFormatsTest {
         VersionCall.Answer answer = new VersionCall.Answer(VERSION, "x");
         assertThat(call.ask(2, "host:1", VERSION)).isCompletedWithValue(answer);
         assertThat(HEX.formatHex(answer.encode())).startsWith(reply);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, 00000003, 00", "true, 00000004, 01"})
+    void theAnswerStatesLevel5BehindWhatOlderMembersRead(boolean onDisk, String stated, String flag) throws Exception {
+        String older = stated + "00000007" + "0000000178";
+        String reply = older + "00000005" + flag;
+        VersionCall.Answer answer = new VersionCall.Answer(new Version(5, onDisk, 7), "x");
+        assertThat(HEX.formatHex(answer.encode())).isEqualTo(reply);
+        assertThat(VersionCall.Answer.decode(HEX.parseHex(reply + "ff"))).isEqualTo(answer);
+        assertThat(VersionCall.Answer.decode(HEX.parseHex(older)).version()).isEqualTo(new Version(3, onDisk, 7));
+    }
+
+    @Test
+    void aRequirementOfLevel5MayHaveLostItsFlagInAnOlderRelay() throws Exception {
+        for (String request : List.of("000000050000000700", "0000000500000007")) {
+            assertThat(RequireVersionTask.read(new ByteReader(HEX.parseHex(request)), null)
+                            .version())
+                    .isEqualTo(new Version(5, false, 7));
+        }
     }
 
     @Test

@@ -1,0 +1,30 @@
+package dev.coracle.internal.status;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.coracle.Member;
+import dev.coracle.MemberReport;
+import java.util.HexFormat;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The level and the flag for the disk follow all that release 86047c16 reads of a report. */
+class ReportedLevelTest {
+    private static final String BEFORE_VERSION = "00000000" + "0000000000000001".repeat(8) + "00000000" + "00000000"
+            + "00000000" + "00000000" + "0000000000000000".repeat(2);
+
+    @ParameterizedTest
+    @CsvSource({
+        "00000003, '',         'level 3, application 7'",
+        "00000004, '',         'level 3 on disk, application 7'",
+        "00000003, 0000000500, 'level 5, application 7'",
+        "00000004, 0000000501, 'level 5 on disk, application 7'"
+    })
+    void behindTheTransfers(String stated, String appended, String text) throws Exception {
+        String reply = BEFORE_VERSION + stated + "00000007" + "00000000" + appended;
+        MemberReport report =
+                StatusCall.decode(Member.voter(1, "host:1"), HexFormat.of().parseHex(reply));
+        assertThat(report.versionText()).isEqualTo(text);
+        assertThat(HexFormat.of().formatHex(StatusCall.encode(report))).startsWith(reply);
+    }
+}
