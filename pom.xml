@@ -41,6 +41,7 @@
     <module>coracle-spring-boot-starter</module>
     <module>coracle-rocksdb</module>
     <module>coracle-commands</module>
+    <module>coracle-server</module>
     <module>coracle-examples</module>
     <module>coracle-benchmarks</module>
     <module>coracle-cli</module>
@@ -110,6 +111,7 @@
       <dependency><groupId>dev.coracle</groupId><artifactId>coracle-commands</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.coracle</groupId><artifactId>coracle-metrics</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.coracle</groupId><artifactId>coracle-rocksdb</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>dev.coracle</groupId><artifactId>coracle-server</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.coracle</groupId><artifactId>coracle-examples</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.coracle</groupId><artifactId>coracle-benchmarks</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>${jspecify.version}</version></dependency>
@@ -396,6 +398,7 @@
             <configuration>
               <excludeArtifacts>
                 <excludeArtifact>coracle-parent</excludeArtifact>
+                <excludeArtifact>coracle-server</excludeArtifact>
                 <excludeArtifact>coracle-examples</excludeArtifact>
                 <excludeArtifact>coracle-benchmarks</excludeArtifact>
                 <excludeArtifact>coracle-cli</excludeArtifact>

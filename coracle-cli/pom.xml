@@ -15,6 +15,7 @@
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-benchmarks</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-etcd</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-examples</artifactId></dependency>
+    <dependency><groupId>dev.coracle</groupId><artifactId>coracle-server</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-commands</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-store</artifactId></dependency>
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>

@@ -8,25 +8,23 @@
   </parent>
   <artifactId>coracle-examples</artifactId>
   <name>Coracle examples</name>
-  <description>Programs on top of Coracle: a replicated key-value store with a web API, and a demonstration that breaks it.</description>
+  <description>Programs on top of Coracle: a counter, raftify's memstore, etcd's raftexample, and a demonstration that kills a leader.</description>
   <dependencies>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-codec</artifactId></dependency>
-    <dependency><groupId>dev.coracle</groupId><artifactId>coracle-etcd</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-metrics</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-node</artifactId></dependency>
-    <dependency><groupId>dev.coracle</groupId><artifactId>coracle-rocksdb</artifactId></dependency>
+    <dependency><groupId>dev.coracle</groupId><artifactId>coracle-server</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-wal</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-transport-http</artifactId></dependency>
     <dependency><groupId>io.netty</groupId><artifactId>netty-codec-http</artifactId><version>${netty.version}</version></dependency>
     <dependency><groupId>io.netty</groupId><artifactId>netty-handler</artifactId><version>${netty.version}</version></dependency>
-    <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-registry-prometheus</artifactId></dependency>
     <dependency><groupId>io.javalin</groupId><artifactId>javalin</artifactId></dependency>
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
-    <dependency><groupId>com.fasterxml.jackson.dataformat</groupId><artifactId>jackson-dataformat-toml</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-commands</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
+    <dependency><groupId>dev.coracle</groupId><artifactId>coracle-server</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>test</scope></dependency>
   </dependencies>
   <build>

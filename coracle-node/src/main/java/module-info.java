@@ -13,6 +13,7 @@ module dev.coracle.node {
             dev.coracle.cli,
             dev.coracle.etcd,
             dev.coracle.examples,
+            dev.coracle.server,
             dev.coracle.transport.grpc,
             dev.coracle.transport.http;
 }

@@ -7,10 +7,9 @@ import dev.coracle.commands.DescribeCommand;
 import dev.coracle.commands.OptionsFromEnvironment;
 import dev.coracle.commands.WalCommand;
 import dev.coracle.examples.demo.Demo;
-import dev.coracle.examples.memstore.Memstore;
-import dev.coracle.examples.memstore.MemstoreInspector;
-import dev.coracle.examples.memstore.StoreCommand;
 import dev.coracle.examples.raftexample.Raftexample;
+import dev.coracle.server.MemstoreCommand;
+import dev.coracle.server.StoreCommand;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.Charset;
@@ -29,10 +28,10 @@ public final class Main {
     static {
         // These start processes of this program, so they are told where this begins.
         COMMANDS.put("demo", () -> new Demo(Main.class.getName()));
-        COMMANDS.put("memstore", () -> new Memstore(Logging::setLevels));
+        COMMANDS.put("memstore", () -> new MemstoreCommand(Logging::setLevels));
         COMMANDS.put("store", () -> new StoreCommand(Logging::setLevels));
         COMMANDS.put("cluster", ClusterCommand::new);
-        COMMANDS.put("describe", () -> new DescribeCommand(MemstoreInspector.create()));
+        COMMANDS.put("describe", () -> new DescribeCommand(MemstoreCommand.inspector()));
         COMMANDS.put("wal", WalCommand::new);
         COMMANDS.put("raftexample", Raftexample::new);
         COMMANDS.put("bench", BenchCommand::new);

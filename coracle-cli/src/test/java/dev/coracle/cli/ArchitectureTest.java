@@ -149,6 +149,25 @@ class ArchitectureTest {
     }
 
     @Test
+    void theServersPackagesUseOnlyThoseBeforeThem() {
+        PackageOrder order = PackageOrder.ofServer(ROOT);
+        order.rule().check(MAIN);
+        assertThat(MAIN.stream().filter(order::isInternal).map(order::packageOf))
+                .hasSameElementsAs(order.packages());
+    }
+
+    @Test
+    void theMemstoreExampleCanBeCopiedWithoutTheServer() {
+        assertThat(MAIN.stream()
+                        .filter(type -> type.getPackageName().equals(ROOT + ".examples.memstore"))
+                        .filter(type -> !type.isAnnotatedWith(Deprecated.class))
+                        .flatMap(type -> type.getDirectDependenciesFromSelf().stream())
+                        .map(dependency -> dependency.getTargetClass().getPackageName()))
+                .contains(ROOT)
+                .noneMatch(name -> name.startsWith(ROOT + ".server") || name.equals(ROOT + ".examples"));
+    }
+
+    @Test
     void onlyTheEntryPointsKnowTheEngine() {
         assertThat(MAIN.get(ROOT + ".internal.member.Engine").getDirectDependenciesToSelf())
                 .map(dependency -> dependency.getOriginClass().getSimpleName())

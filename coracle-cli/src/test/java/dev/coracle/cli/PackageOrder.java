@@ -122,6 +122,13 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
                 List.of("base", "world", "fault", "check", "application", "store", "cluster", "nemesis", "run"));
     }
 
+    static PackageOrder ofServer(String root) {
+        return new PackageOrder(
+                root + ".server",
+                List.of("StoreCommand", "MemstoreCommand"),
+                List.of("base", "settings", "web", "member", "store", "memstore"));
+    }
+
     ArchRule rule() {
         return classes()
                 .should(ArchConditions.onlyHaveDependenciesWhere(

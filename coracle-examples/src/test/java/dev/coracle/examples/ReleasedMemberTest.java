@@ -7,6 +7,7 @@ import dev.coracle.Member;
 import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
 import dev.coracle.StateMachine;
+import dev.coracle.server.testing.Released;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -87,7 +88,7 @@ class ReleasedMemberTest {
 
     /** The released member gets votes that carry a commit index, and the empty entries of the check. */
     @ParameterizedTest(allowZeroInvocations = true)
-    @MethodSource("dev.coracle.examples.Released#versions")
+    @MethodSource("dev.coracle.server.testing.Released#versions")
     void aReleasedVoterCountsWhenThisVersionChangesTheVoters(Path version, @TempDir Path folder) throws Exception {
         Process founder = startFounder(version, folder.resolve("1"));
         try (Raft<Long, Long, Sum> second =
@@ -112,7 +113,7 @@ class ReleasedMemberTest {
     }
 
     @ParameterizedTest(allowZeroInvocations = true)
-    @MethodSource("dev.coracle.examples.Released#versions")
+    @MethodSource("dev.coracle.server.testing.Released#versions")
     void allAreReplacedUnderLoad(Path version, @TempDir Path folder) throws Exception {
         Process founder = startFounder(version, folder.resolve("1"));
         List<Raft<Long, Long, Sum>> members = new ArrayList<>();

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** A program that was compiled against a released version runs with this one. */
 class ReleasedProgramsTest {
     @ParameterizedTest(allowZeroInvocations = true)
-    @MethodSource("dev.coracle.examples.Released#versions")
+    @MethodSource("dev.coracle.server.testing.Released#versions")
     void aProgramOfThenRuns(Path version, @TempDir Path folder) throws Exception {
         String classPath;
         try (Stream<Path> jars = Files.list(version)) {

@@ -2,9 +2,9 @@ package dev.coracle.examples.demo;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.coracle.examples.Folders;
-import dev.coracle.examples.Signals;
 import dev.coracle.examples.ThisProgram;
 import dev.coracle.node.FileDisk;
+import dev.coracle.server.Signals;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package dev.coracle.examples.demo;
 
-import dev.coracle.examples.memstore.Memstore;
+import dev.coracle.server.MemstoreCommand;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -122,7 +122,7 @@ public final class MemstoreProcess {
 
     /** Whether it has ended because one of its ports was taken. */
     public boolean lostItsAddress() {
-        return !isAlive() && tail().contains(Memstore.CANNOT_LISTEN);
+        return !isAlive() && tail().contains(MemstoreCommand.CANNOT_LISTEN);
     }
 
     /** Ends it as a power cut would: SIGKILL, which no program can catch. */

@@ -1,14 +1,26 @@
 package dev.coracle.examples.memstore;
 
-/**
- * Puts a value at a key, whatever is there.
- *
- * @param key a u64
- * @param value any text that UTF-8 can hold
- */
-record Insert(long key, String value) implements MapCommand {
-    @Override
-    public String toString() {
-        return "Insert(" + Long.toUnsignedString(key) + ", \"" + value + "\")";
+import dev.coracle.Codec;
+import dev.coracle.codec.Bincode;
+import dev.coracle.codec.CodecException;
+
+/** The only command: sets the value at a key. It is raftify's {@code LogEntry::Insert}, so the key is unsigned. */
+record Insert(long key, String value) {
+    /** Writes the same bincode as raftify. A cluster without Rust nodes can use {@code Codec.records(Insert.class)}. */
+    static final Codec<Insert> CODEC = Codec.of(Insert::encode, Insert::decode);
+
+    private byte[] encode() {
+        // The first number selects the variant of the Rust enum.
+        return new Bincode.Writer().u32(0).u64(key).string(value).toByteArray();
+    }
+
+    private static Insert decode(byte[] bytes) {
+        Bincode.Reader in = new Bincode.Reader(bytes);
+        try {
+            in.variant(1, "command");
+            return new Insert(in.u64("key"), in.string("value"));
+        } catch (CodecException e) {
+            throw new IllegalArgumentException(e.getMessage(), e);
+        }
     }
 }

@@ -1,13 +1,19 @@
 package dev.coracle.examples.memstore;
 
 import dev.coracle.Inspector;
+import dev.coracle.server.MemstoreCommand;
 
-/** Looks into the directories of memstore: the framework's tool with this application's codec, as any other would do it. */
+/**
+ * Inspects the data directories of the command {@code memstore}. It is not part of the example.
+ *
+ * @deprecated use {@link MemstoreCommand#inspector}
+ */
+@Deprecated
 public final class MemstoreInspector {
     private MemstoreInspector() {}
 
     /** An inspector that knows memstore's commands. */
     public static Inspector<?> create() {
-        return new Inspector<>(MapCommand.CODEC, Object::toString);
+        return MemstoreCommand.inspector();
     }
 }

@@ -1,115 +1,16 @@
 package dev.coracle.examples.memstore;
 
-import dev.coracle.Raft;
-import dev.coracle.RaftBuilder;
-import dev.coracle.RaftException;
-import dev.coracle.StartException;
-import dev.coracle.etcd.EtcdServer;
-import dev.coracle.metrics.MemberObserver;
-import dev.coracle.metrics.StoreMetrics;
-import dev.coracle.node.StorageException;
-import dev.coracle.node.transport.DaemonThreads;
-import dev.coracle.store.Store;
-import dev.coracle.store.StoreLimits;
-import java.io.IOException;
-import java.net.URI;
-import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
 /**
- * The command {@code store}: one member of a {@link Store}, for Java processes that connect and for etcd's clients. Its options,
- * its output and its exit status are those of {@link Memstore}.
+ * The command {@code store}. It is not part of the example.
+ *
+ * @deprecated use {@link dev.coracle.server.StoreCommand}
  */
-@Command(
-        name = "store",
-        preprocessor = SettingsFile.class,
-        header = "Runs one member of a store of locks, elections and keys, with etcd's API.",
-        description = {
-            "",
-            "Java processes connect to --raft-addr, and etcd's clients to --listen-client-urls. The web API has the metrics,"
-                    + " the health checks and the status page.",
-            "",
-            MemberProcess.STARTS,
-            "",
-            MemberProcess.SOURCES,
-            ""
-        },
-        exitCodeListHeading = "%nExit status:%n",
-        exitCodeList = {MemberProcess.ENDED, MemberProcess.FAILED, MemberProcess.WRONG_ARGUMENTS})
-public final class StoreCommand implements Callable<Integer> {
-    private static final Logger LOGGER = LoggerFactory.getLogger(StoreCommand.class);
-
-    @Mixin
-    private StoreOptions member;
-
-    @Mixin
-    private MemberProcess process;
-
-    private final Consumer<String> logLevels;
-
-    /**
-     * A command that has no arguments yet.
-     *
-     * @param logLevels sets what is logged, as for {@link Memstore#Memstore(Consumer)}
-     */
+@Deprecated
+public final class StoreCommand extends dev.coracle.server.StoreCommand {
+    /** See {@link dev.coracle.server.StoreCommand#StoreCommand(Consumer)}. */
     public StoreCommand(Consumer<String> logLevels) {
-        this.logLevels = logLevels;
-    }
-
-    @Override
-    public Integer call() {
-        return process.call(this::run);
-    }
-
-    private int run(MemstoreConfig config) throws ConfigException, StartException, StorageException, IOException {
-        MemberObserver observer = new MemberObserver();
-        Consumer<RaftBuilder<?, ?, ?>> settings = member.settings(config)
-                .andThen(raft -> raft.storageObserver(observer).listener(observer));
-        Long maxStateBytes = member.maxStateBytes();
-        EtcdServer.Builder clients = member.etcd();
-        Store.Builder builder = Store.builder();
-        Optional.ofNullable(member.requestTimeout()).ifPresent(builder::requestTimeout);
-        try (WebApi web = process.begin(
-                        new WebSettings(MemberProcess.MAX_WEB_REQUESTS, 0, logLevels), WebApi::startWithoutMap);
-                Store store = builder.start(settings);
-                EtcdServer etcd = clients == null ? null : clients.start(store)) {
-            Raft<?, ?, ?> raft = store.member().orElseThrow();
-            if (web != null) {
-                web.serveMember(raft, observer, new StoreMetrics(store));
-            }
-            if (maxStateBytes != null) {
-                DaemonThreads.named("store-limit")
-                        .newThread(() -> setLimit(store, maxStateBytes))
-                        .start();
-            }
-            String urls = etcd == null
-                    ? ""
-                    : etcd.urls().stream().map(URI::toString).collect(Collectors.joining(",", ", etcd ", ""));
-            return process.awaitEnd(raft, web, urls + ", data " + member.directory());
-        }
-    }
-
-    /** The limit is replicated, so this waits until the cluster has a leader. */
-    private static void setLimit(Store store, long liveBytes) {
-        while (true) {
-            try {
-                StoreLimits limits = store.status().limits();
-                if (limits.liveBytes() != liveBytes) {
-                    store.setLimits(new StoreLimits(liveBytes, limits.historyBytes()));
-                }
-                return;
-            } catch (RaftException e) {
-                if (e.kind() != RaftException.Kind.NO_LEADER && e.certainty() != RaftException.Certainty.UNKNOWN) {
-                    LOGGER.warn("--max-state-bytes: the limit was not set: {}", e.getMessage());
-                    return;
-                }
-            }
-        }
+        super(logLevels);
     }
 }

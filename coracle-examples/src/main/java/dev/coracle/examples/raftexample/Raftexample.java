@@ -1,9 +1,9 @@
 package dev.coracle.examples.raftexample;
 
-import dev.coracle.examples.Signals;
 import dev.coracle.node.FileDisk;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.Check;
+import dev.coracle.server.Signals;
 import dev.coracle.wal.WalLocation;
 import java.io.IOException;
 import java.nio.file.Path;

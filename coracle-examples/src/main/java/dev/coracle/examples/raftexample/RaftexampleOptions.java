@@ -1,7 +1,7 @@
 package dev.coracle.examples.raftexample;
 
 import dev.coracle.commands.DurationConverter;
-import dev.coracle.examples.DirectoryConverter;
+import dev.coracle.server.DirectoryConverter;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -3,8 +3,8 @@ package dev.coracle.examples.raftexample;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.codec.EtcdCodec;
-import dev.coracle.examples.Await;
 import dev.coracle.raft.Message;
+import dev.coracle.server.testing.Await;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -3,8 +3,6 @@ package dev.coracle.examples.raftexample;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
-import dev.coracle.examples.Ports;
-import dev.coracle.examples.Released;
 import dev.coracle.node.FileDisk;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.raft.Bytes;
@@ -13,6 +11,8 @@ import dev.coracle.raft.ConfState;
 import dev.coracle.raft.EntryType;
 import dev.coracle.raft.HardState;
 import dev.coracle.raft.SnapshotMetadata;
+import dev.coracle.server.testing.Ports;
+import dev.coracle.server.testing.Released;
 import dev.coracle.wal.FileSnapshotStore;
 import dev.coracle.wal.WalContents;
 import dev.coracle.wal.WalLocation;
@@ -117,7 +117,7 @@ class RaftexampleTest {
     }
 
     @ParameterizedTest(allowZeroInvocations = true)
-    @MethodSource("dev.coracle.examples.Released#versions")
+    @MethodSource("dev.coracle.server.testing.Released#versions")
     void theClustersOfReleasedVersionsGoOn(Path version) throws Exception {
         Map<String, String> contents = Released.unpack(version, "raftexample", directory);
         List<String> peers = List.of(

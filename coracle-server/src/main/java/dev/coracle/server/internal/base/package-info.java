@@ -1,0 +1,5 @@
+/** The server's loggers, and the parsing of addresses. */
+@NullMarked
+package dev.coracle.server.internal.base;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,363 @@
+package dev.coracle.server.internal.member;
+
+import static java.util.stream.Collectors.joining;
+
+import dev.coracle.Member;
+import dev.coracle.RaftBuilder;
+import dev.coracle.TlsFiles;
+import dev.coracle.commands.DurationConverter;
+import dev.coracle.node.transport.HostPort;
+import dev.coracle.server.DirectoryConverter;
+import dev.coracle.server.internal.base.Addresses;
+import dev.coracle.server.internal.base.Loggers;
+import dev.coracle.server.internal.settings.ClusterFile;
+import dev.coracle.server.internal.settings.ConfigException;
+import dev.coracle.server.internal.settings.RaftifyConfig;
+import dev.coracle.server.internal.settings.RaftifyConfig.Concern;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ArgGroup;
+import picocli.CommandLine.Option;
+
+/** The options of a member that {@code memstore} and {@code store} have in common. */
+public abstract class MemberOptions {
+
+    private final String command;
+
+    @Option(
+            names = "--raft-addr",
+            required = true,
+            paramLabel = "HOST:PORT",
+            description = "Where this member listens for the other ones.")
+    private String raftAddress;
+
+    @Option(
+            names = "--advertise-addr",
+            paramLabel = "HOST:PORT",
+            description = "Where the other members reach this one, if that is not --raft-addr.")
+    private @Nullable String advertisedAddress;
+
+    @ArgGroup
+    private @Nullable Origin origin;
+
+    @Option(
+            names = "--data-dir",
+            converter = DirectoryConverter.class,
+            paramLabel = "DIR",
+            description =
+                    "Where everything is kept, never wiped; default: ${COMMAND-NAME}-data/HOST-PORT, those of --raft-addr.")
+    private @Nullable Path dataDirectory;
+
+    @Option(
+            names = "--config",
+            paramLabel = "FILE",
+            description =
+                    "A file in TOML. Its table [${COMMAND-NAME}] has options of this command; outside of it stand settings as"
+                            + " in raftify's common_raftnode_config.toml, the same for all members: tick_interval, election_tick,"
+                            + " heartbeat_tick, snapshot_interval, cluster_id.")
+    private @Nullable Path configFile;
+
+    @Option(
+            names = "--snapshot-entries",
+            paramLabel = "N",
+            description = "After how many entries a snapshot is taken; default: 50000.")
+    private @Nullable Long snapshotEntries;
+
+    @Option(
+            names = "--catch-up-entries",
+            paramLabel = "N",
+            description = "How many entries before a snapshot are kept for members that are behind; default: 5000.")
+    private @Nullable Integer catchUpEntries;
+
+    @Option(
+            names = "--cluster-name",
+            paramLabel = "NAME",
+            description = "The same for all members: those of another cluster are refused; default: default.")
+    private @Nullable String clusterName;
+
+    @Option(
+            names = "--require-data",
+            description =
+                    "Does not start with an empty data folder, so that a volume which was not mounted is noticed.")
+    private boolean requireData;
+
+    @Option(
+            names = "--ignore-cluster",
+            paramLabel = "ID",
+            description = "Releases a founder that stopped because another cluster called it; the error names the id.")
+    private @Nullable String ignoreCluster;
+
+    @Option(
+            names = "--skip-entry",
+            paramLabel = "CLUSTER:INDEX",
+            split = ",",
+            description =
+                    "Skips a command that stops every member; the error names the value. The same for all members.")
+    private List<String> skippedEntries = List.of();
+
+    @Option(
+            names = "--priority",
+            paramLabel = "N",
+            description = "How much this member is to lead, compared with the others; default: 0.")
+    private long priority;
+
+    @Option(
+            names = "--request-timeout",
+            paramLabel = "DURATION",
+            converter = DurationConverter.class,
+            description = "How long a request may take; default: 5s.")
+    private @Nullable Duration requestTimeout;
+
+    @Option(
+            names = "--segment-bytes",
+            paramLabel = "N",
+            description = "The size of the log's files; default: 64000000.")
+    private @Nullable Integer segmentBytes;
+
+    /** How an empty folder becomes a member. */
+    private static final class Origin {
+        @Option(
+                names = "--peer-addr",
+                paramLabel = "HOST:PORT",
+                description = "Joins the cluster of this member; asks it for 30 seconds at most.")
+        private @Nullable String peerAddress;
+
+        @Option(
+                names = "--cluster-config",
+                paramLabel = "FILE",
+                description = "Starts as one of the members in a file as raftify's cluster_config.toml.")
+        private @Nullable Path clusterFile;
+
+        @Option(
+                names = "--companions",
+                paramLabel = "HOST:PORT",
+                split = ",",
+                description =
+                        "Where other members are, or will be: an empty folder joins their cluster if there is one,"
+                                + " and makes a new one otherwise. For the first member, so that it can always be started in the"
+                                + " same way.")
+        private @Nullable List<String> companions;
+    }
+
+    @Option(
+            names = "--replaces",
+            paramLabel = "ID",
+            description = "With --peer-addr: takes the place of a member that does not come back.")
+    private @Nullable Long replaces;
+
+    @Option(names = "--learner", description = "With --peer-addr: joins as a member that never votes.")
+    private boolean learner;
+
+    /** The certificates of a member; their options are those of etcdctl, and of the other commands here. */
+    private static final class Certificates {
+        @Option(
+                names = "--cert",
+                paramLabel = "FILE",
+                required = true,
+                description =
+                        "Encrypts everything between members, with this certificate (PEM, PKCS #12 or JKS); read again when it changes.")
+        private Path certificate = Path.of("");
+
+        @Option(
+                names = "--key",
+                paramLabel = "FILE",
+                description = "The certificate's private key (default: in the file of --cert).")
+        private @Nullable Path key;
+
+        @Option(
+                names = "--key-password-file",
+                paramLabel = "FILE",
+                description =
+                        "Holds the password of the key or key store (default: the value of CORACLE_KEY_PASSWORD).")
+        private @Nullable Path passwordFile;
+
+        @Option(
+                names = "--cacert",
+                paramLabel = "FILE",
+                required = true,
+                description = "The certificates of which one must have signed those of the other members.")
+        private Path authorities = Path.of("");
+
+        TlsFiles read(Path trusted) throws IOException {
+            TlsFiles.Builder files = TlsFiles.builder(trusted)
+                    .certificate(certificate, key == null ? certificate : key)
+                    .password(System.getenv().getOrDefault("CORACLE_KEY_PASSWORD", ""));
+            return (passwordFile == null ? files : files.passwordFile(passwordFile)).read();
+        }
+    }
+
+    @ArgGroup(exclusive = false)
+    private @Nullable Certificates certificates;
+
+    @Option(
+            names = "--cert-roles",
+            description =
+                    "With --cert: others may do what their certificates say, as members, clients or administrators.")
+    private boolean certificateRoles;
+
+    /** Takes the name of the command, which also names the default data directory and the table in the settings file. */
+    protected MemberOptions(String command) {
+        this.command = command;
+    }
+
+    /** Reads the files that the options name, and returns what gives the options to a member. */
+    public final Consumer<RaftBuilder<?, ?, ?>> settings(RaftifyConfig config) throws ConfigException, IOException {
+        refuseUnsupported(config);
+        config.warnings().forEach(Loggers.MEMBER::warn);
+        String listening = Addresses.parse("--raft-addr", raftAddress).toString();
+        String advertised = advertisedAddress == null
+                ? listening
+                : Addresses.parse("--advertise-addr", advertisedAddress).toString();
+        TlsFiles tls = certificates == null ? null : certificates.read(certificates.authorities);
+        Consumer<RaftBuilder<?, ?, ?>> chosen = chooseOrigin(advertised);
+        return builder -> {
+            builder.settingNames(this::typedName).raftAddress(listening);
+            if (advertisedAddress != null) {
+                builder.advertiseAddress(advertised);
+            }
+            if (tls != null) {
+                builder.tls(tls);
+            }
+            configure(builder, config);
+            chosen.accept(builder);
+        };
+    }
+
+    private void configure(RaftBuilder<?, ?, ?> builder, RaftifyConfig config) {
+        builder.dataDirectory(directory())
+                .tickInterval(config.tickInterval())
+                .electionTicks(config.electionTicks())
+                .heartbeatTicks(config.heartbeatTicks())
+                .snapshotInterval(config.snapshotInterval())
+                .clusterName(clusterName == null ? config.clusterName() : clusterName)
+                .requireData(requireData)
+                .priority(priority)
+                .learner(learner)
+                .certificateRoles(certificateRoles);
+        if (requestTimeout != null) {
+            builder.requestTimeout(requestTimeout);
+        }
+        if (snapshotEntries != null) {
+            builder.snapshotEntries(snapshotEntries);
+        }
+        if (catchUpEntries != null) {
+            builder.catchUpEntries(catchUpEntries);
+        }
+        if (segmentBytes != null) {
+            builder.segmentBytes(segmentBytes);
+        }
+        skippedEntries.forEach(builder::skipEntry);
+        if (ignoreCluster != null) {
+            builder.ignoreCluster(ignoreCluster);
+        }
+        if (replaces != null) {
+            builder.replaces(replaces);
+        }
+    }
+
+    private void refuseUnsupported(RaftifyConfig config) throws ConfigException {
+        String table = "[" + command + "]";
+        if (certificates == null) {
+            config.requireNone(Concern.SECURITY, "nothing would be encrypted: set cert, key and cacert in " + table);
+        }
+        if (dataDirectory == null) {
+            config.requireNone(Concern.DATA, "the data would be in " + directory() + ": set data_dir in " + table);
+        }
+        if (origin == null && !requireData) {
+            config.requireNone(
+                    Concern.MEMBERSHIP,
+                    "an empty member would begin its own cluster: set peer_addr or cluster_config in " + table);
+        }
+    }
+
+    /** The member's certificate with other authorities, or with its own if none are given; null if it has no certificate. */
+    protected final @Nullable TlsFiles certificateTrusting(@Nullable Path authorities) throws IOException {
+        return certificates == null
+                ? null
+                : certificates.read(authorities == null ? certificates.authorities : authorities);
+    }
+
+    protected final boolean usesCertificateRoles() {
+        return certificateRoles;
+    }
+
+    public final @Nullable Duration requestTimeout() {
+        return requestTimeout;
+    }
+
+    /** Where the member keeps everything. */
+    public Path directory() {
+        return dataDirectory == null ? defaultDirectory(Addresses.parse("--raft-addr", raftAddress)) : dataDirectory;
+    }
+
+    /** What the operator typed to give the framework a setting. */
+    private String typedName(String setting) {
+        return switch (setting) {
+            case "raftAddress" -> "--raft-addr";
+            case "advertiseAddress" -> "--advertise-addr";
+            case "dataDirectory" -> "--data-dir";
+            case "join" -> "--peer-addr";
+            case "bootstrap" -> "--companions";
+            case "replaces" -> "--replaces";
+            case "learner" -> "--learner";
+            case "members" -> "--cluster-config";
+            case "dialect" -> "--dialect";
+            case "snapshotEntries" -> "--snapshot-entries";
+            case "catchUpEntries" -> "--catch-up-entries";
+            case "segmentBytes" -> "--segment-bytes";
+            case "maxEntryBytes" -> "--max-entry-bytes";
+            case "requestTimeout" -> "--request-timeout";
+            case "skipEntry" -> "--skip-entry";
+            case "ignoreCluster" -> "--ignore-cluster";
+            case "requireData" -> "--require-data";
+            case "certificateRoles" -> "--cert-roles";
+            case "tls" -> "--cert";
+            case "clusterName" ->
+                configFile == null || clusterName != null ? "--cluster-name" : "cluster_id in " + configFile;
+            default -> setting;
+        };
+    }
+
+    private Consumer<RaftBuilder<?, ?, ?>> chooseOrigin(String advertised) throws ConfigException {
+        if (origin == null) {
+            return RaftBuilder::bootstrap;
+        } else if (origin.peerAddress != null) {
+            String peer = Addresses.parse("--peer-addr", origin.peerAddress).toString();
+            return builder -> builder.join(peer);
+        } else if (origin.companions != null) {
+            if (origin.companions.isEmpty()) {
+                throw new IllegalArgumentException(
+                        "--companions: has no address; give host:port, or leave the option out");
+            }
+            String[] companions = origin.companions.stream()
+                    .map(companion ->
+                            Addresses.parse("--companions", companion.strip()).toString())
+                    .toArray(String[]::new);
+            return builder -> builder.bootstrap(companions);
+        } else if (origin.clusterFile != null) {
+            List<Member> members = ClusterFile.read(origin.clusterFile);
+            if (members.stream().noneMatch(member -> member.address().equals(advertised))) {
+                throw new IllegalArgumentException(
+                        (advertisedAddress == null ? "--raft-addr" : "--advertise-addr") + ": " + advertised
+                                + " is no member of " + origin.clusterFile + ", must be one of "
+                                + members.stream().map(Member::address).collect(joining(", ")));
+            }
+            return builder -> builder.members(members);
+        }
+        return builder -> {};
+    }
+
+    private Path defaultDirectory(HostPort raftHost) {
+        if (raftHost.port() == 0) {
+            throw new IllegalArgumentException(
+                    "--data-dir: is missing, must be given where --raft-addr leaves the port to the system");
+        }
+        // Brackets and colons mean something to shells, and to other systems' file names.
+        String name = raftHost.host().replace(':', '_') + "-" + raftHost.port();
+        return Path.of(command + "-data", name);
+    }
+}

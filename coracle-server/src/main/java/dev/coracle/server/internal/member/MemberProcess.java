@@ -1,0 +1,175 @@
+package dev.coracle.server.internal.member;
+
+import dev.coracle.Raft;
+import dev.coracle.StartException;
+import dev.coracle.StopReason;
+import dev.coracle.node.StorageException;
+import dev.coracle.node.transport.HostPort;
+import dev.coracle.server.Signals;
+import dev.coracle.server.internal.base.Addresses;
+import dev.coracle.server.internal.base.Loggers;
+import dev.coracle.server.internal.settings.ConfigException;
+import dev.coracle.server.internal.settings.RaftifyConfig;
+import dev.coracle.server.internal.settings.SettingsFile;
+import dev.coracle.server.internal.settings.UnusedVariables;
+import dev.coracle.server.internal.web.PendingRequests;
+import dev.coracle.server.internal.web.StateRoutes;
+import dev.coracle.server.internal.web.WebApi;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** The life of a process that runs one member: its signals, its web server, what it prints, and its exit status. */
+public final class MemberProcess {
+    public static final String STARTS =
+            "The first start makes a new cluster of this one member; with --peer-addr it joins the cluster of that"
+                    + " member; with --cluster-config it is one of the members that the file lists. Every later start"
+                    + " continues from what the data folder holds, whichever of these is given.";
+    public static final String SOURCES =
+            "Each option can also be a variable, --data-dir for example CORACLE_DATA_DIR, and a key in the table"
+                    + " [${COMMAND-NAME}] of the file that --config names, such as data_dir. Arguments win over variables, and"
+                    + " these over the file.";
+    public static final String ENDED = "0:it left the cluster, was removed, or was ended by SIGTERM, SIGINT or SIGHUP";
+    public static final String FAILED = "1:it could not start, or failed later; the standard error says why";
+    public static final String WRONG_ARGUMENTS = "2:wrong arguments";
+
+    /** Begins the error for an address that cannot be bound. A parent process may then try another address. */
+    public static final String CANNOT_LISTEN = "cannot listen: ";
+
+    private static final int MAX_WEB_REQUESTS = 256;
+
+    /** Starts a member, and returns the exit status when it has ended. */
+    public interface Program {
+        int run(RaftifyConfig config) throws ConfigException, StartException, StorageException, IOException;
+    }
+
+    @Option(
+            names = "--web-server",
+            paramLabel = "HOST:PORT",
+            description = "Where the web API listens; default: nowhere.")
+    private @Nullable String webAddress;
+
+    @Option(names = "--exit-with-parent", hidden = true, description = "Ends when the standard input does.")
+    private boolean exitsWithParent;
+
+    @Option(
+            names = {"-h", "--help"},
+            usageHelp = true,
+            description = "Show this help message and exit.")
+    @SuppressWarnings("unused") // The parser ends when it is set.
+    private boolean help;
+
+    @Spec(Spec.Target.MIXEE)
+    private CommandSpec spec;
+
+    private final PendingRequests webRequests = new PendingRequests(MAX_WEB_REQUESTS);
+    private final AtomicBoolean started = new AtomicBoolean();
+    private final CompletableFuture<Void> told = new CompletableFuture<>();
+    private @Nullable HostPort webHost;
+
+    /** Runs the program with the settings of its file, and turns failures into an exit status. */
+    public int call(Program program) {
+        try {
+            RaftifyConfig config = settings().config();
+            UnusedVariables.check(System.getenv(), spec.commandLine().getParseResult())
+                    .forEach(Loggers.MEMBER::warn);
+            webHost = webAddress == null ? null : Addresses.parse("--web-server", webAddress);
+            return program.run(config);
+        } catch (IllegalArgumentException e) {
+            throw new ParameterException(spec.commandLine(), e.getMessage(), e);
+        } catch (StartException e) {
+            return failed((e.kind() == StartException.Kind.ADDRESS ? CANNOT_LISTEN : "") + e.getMessage(), e);
+        } catch (ConfigException | StorageException e) {
+            return failed(e.getMessage(), e);
+        } catch (IOException e) {
+            return failed(String.valueOf(e.getMessage()), e);
+        }
+    }
+
+    /** The bound that all routes of the web server share. */
+    public PendingRequests webRequests() {
+        return webRequests;
+    }
+
+    /**
+     * Listens for signals, and starts the web server if one is wanted. That comes before the member: one that has joined and
+     * then finds the address taken would be down for its cluster.
+     */
+    public @Nullable WebApi begin(Consumer<String> logLevels, StateRoutes routes) throws IOException {
+        Runnable stop = () -> {
+            told.complete(null);
+            if (!started.get()) {
+                // A start may wait long for a silent cluster. Exiting is safe, since a start survives a crash.
+                System.exit(CommandLine.ExitCode.OK);
+            }
+        };
+        if (exitsWithParent) {
+            whenInputEnds(System.in, stop);
+        }
+        Signals.onStop(stop);
+        try {
+            return webHost == null ? null : new WebApi(webHost, webRequests, logLevels, routes);
+        } catch (IOException e) {
+            throw new IOException(CANNOT_LISTEN + "--web-server: " + e.getMessage(), e);
+        }
+    }
+
+    /**
+     * Prints that the member takes requests, and waits until it stops or a signal comes.
+     *
+     * @param details the end of the printed line
+     */
+    public int awaitEnd(Raft<?, ?, ?> raft, @Nullable WebApi web, String details) {
+        started.set(true);
+        String webText =
+                web == null || webHost == null ? "" : ", web http://" + new HostPort(webHost.host(), web.port());
+        spec.commandLine()
+                .getOut()
+                .println(spec.name() + " ready: id " + Long.toUnsignedString(raft.id()) + ", raft " + raft.raftAddress()
+                        + webText + details);
+        CompletableFuture.anyOf(told, raft.stopped()).join();
+        return raft.stopped().isDone() ? onStopped(raft.stopped().join()) : CommandLine.ExitCode.OK;
+    }
+
+    private SettingsFile settings() {
+        return (SettingsFile) spec.preprocessor();
+    }
+
+    private static void whenInputEnds(InputStream in, Runnable stop) {
+        Thread watch = new Thread(
+                () -> {
+                    try {
+                        in.transferTo(OutputStream.nullOutputStream());
+                    } catch (IOException e) {
+                        Loggers.MEMBER.debug("The standard input failed, which ends this process as its end does", e);
+                    }
+                    stop.run();
+                },
+                "parent-watch");
+        watch.setDaemon(true);
+        watch.start();
+    }
+
+    private int onStopped(StopReason reason) {
+        if (reason.kind() == StopReason.Kind.FAILED) {
+            return failed(reason.text(), reason.cause());
+        }
+        spec.commandLine().getOut().println(spec.name() + " stopped: " + reason.text());
+        return CommandLine.ExitCode.OK;
+    }
+
+    private int failed(@Nullable String text, @Nullable Throwable cause) {
+        Loggers.MEMBER.debug("Failed", cause);
+        spec.commandLine().getErr().println(spec.name() + ": " + settings().withSources(String.valueOf(text)));
+        return CommandLine.ExitCode.SOFTWARE;
+    }
+}

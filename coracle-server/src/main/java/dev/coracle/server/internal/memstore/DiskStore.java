@@ -1,0 +1,78 @@
+package dev.coracle.server.internal.memstore;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.coracle.rocksdb.RocksDbStateMachine;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** The state machine of {@code --on-disk}: a map from u64 to text in RocksDB. */
+final class DiskStore extends RocksDbStateMachine<MapCommand, Boolean> implements MapMachine {
+    @Override
+    public Boolean apply(MapCommand command) {
+        if (command instanceof Change change && !change.fits(get(change.key()))) {
+            return false;
+        }
+        String value = command.value();
+        if (value == null) {
+            delete(bytes(command.key()));
+        } else {
+            put(bytes(command.key()), value.getBytes(UTF_8));
+        }
+        return true;
+    }
+
+    @Override
+    public @Nullable String get(long key) {
+        byte[] value = get(bytes(key));
+        return value == null ? null : new String(value, UTF_8);
+    }
+
+    @Override
+    public List<Map.Entry<Long, String>> after(@Nullable Long key, int most, long mostCharacters) {
+        List<Map.Entry<Long, String>> page = new ArrayList<>();
+        long[] characters = {0};
+        // With a further byte, a key sorts directly behind itself.
+        scan(key == null ? new byte[0] : ByteBuffer.allocate(9).putLong(key).array(), (found, value) -> {
+            String text = new String(value, UTF_8);
+            page.add(Map.entry(number(found), text));
+            characters[0] += text.length();
+            return page.size() < most && characters[0] < mostCharacters;
+        });
+        return page;
+    }
+
+    /** With {@link #restore}, this lets a cluster move from the heap one member at a time. */
+    @Override
+    public PinnedState snapshot() {
+        return pin((rows, out) -> {
+            long count = 0;
+            for (; rows.isValid(); rows.next()) {
+                count++;
+            }
+            out.writeLong(Long.reverseBytes(count));
+            for (rows.seekToFirst(); rows.isValid(); rows.next()) {
+                HashStore.writeEntry(out, number(rows.key()), rows.value());
+            }
+        });
+    }
+
+    @Override
+    public void restore(InputStream in) throws IOException {
+        HashStore.read(in, (key, value) -> apply(new Insert(key, value)));
+    }
+
+    /** Big-endian, so that RocksDB's order is that of the numbers. */
+    private static byte[] bytes(long key) {
+        return ByteBuffer.allocate(8).putLong(key).array();
+    }
+
+    private static long number(byte[] key) {
+        return ByteBuffer.wrap(key).getLong();
+    }
+}

@@ -1,0 +1,126 @@
+package dev.coracle.server.internal.memstore;
+
+import dev.coracle.CommandRefusedException;
+import dev.coracle.Raft;
+import dev.coracle.RaftBuilder;
+import dev.coracle.codec.Dialect;
+import dev.coracle.server.internal.member.MemberOptions;
+import dev.coracle.server.internal.settings.ConfigException;
+import dev.coracle.server.internal.settings.RaftifyConfig;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.TypeConversionException;
+
+/** The options of {@code memstore} that are about its member, and the member that they make. */
+public final class MapOptions extends MemberOptions {
+    @Option(
+            names = "--older-members",
+            description =
+                    "Others may run a version before client sessions, or this one may go back to it: snapshots are"
+                            + " written as such versions read them. No released version needs this.")
+    private boolean olderMembers;
+
+    @Option(
+            names = "--max-entry-bytes",
+            paramLabel = "N",
+            defaultValue = "1048576",
+            description = "How long a value may be, about; the same for all members; default: ${DEFAULT-VALUE}.")
+    private int maxEntryBytes;
+
+    @Option(
+            names = "--max-state-bytes",
+            paramLabel = "N",
+            description = "How much memory the entries may take before values are refused; default: 2/5 of the heap.")
+    private @Nullable Long maxStateBytes;
+
+    @Option(
+            names = "--on-disk",
+            description =
+                    "Keeps the entries in RocksDB, so that they may be larger than the heap. A cluster can be given"
+                            + " this one member at a time; there is no way back once all have it.")
+    private boolean onDisk;
+
+    @Option(
+            names = "--dialect",
+            paramLabel = "native|raft-rs",
+            converter = Dialects.class,
+            completionCandidates = DialectNames.class,
+            description = "Whose protocol a new cluster speaks: our own, or raftify's, so that nodes of the Rust"
+                    + " framework can be members too; default: native. With --peer-addr it is that cluster's.")
+    private @Nullable Dialect dialect;
+
+    /** The dialects that the framework runs, by the names that people write. */
+    private static final class DialectNames extends ArrayList<String> {
+        private static final long serialVersionUID = 1L;
+
+        DialectNames() {
+            super(List.of("native", "raft-rs"));
+        }
+    }
+
+    private static final class Dialects implements ITypeConverter<Dialect> {
+        @Override
+        public Dialect convert(String text) {
+            return switch (text) {
+                case "native" -> Dialect.NATIVE;
+                case "raft-rs" -> Dialect.RAFT_RS;
+                default -> throw new TypeConversionException('"' + text + "\" must be native or raft-rs");
+            };
+        }
+    }
+
+    public MapOptions() {
+        super("memstore");
+    }
+
+    /** The state machine that the options ask for. */
+    public MapMachine machine() {
+        if (onDisk && maxStateBytes != null) {
+            throw new IllegalArgumentException("--max-state-bytes: limits the heap, cannot be given with --on-disk");
+        }
+        return onDisk ? new DiskStore() : new HashStore();
+    }
+
+    /** A member with these options, around its state machine. */
+    public <S extends MapMachine> RaftBuilder<MapCommand, Boolean, S> builder(S store, RaftifyConfig config)
+            throws ConfigException, IOException {
+        RaftBuilder<MapCommand, Boolean, S> builder = Raft.builder(store, MapCommand.CODEC, MapCommand.RESULT);
+        settings(config).accept(builder);
+        builder.olderMembers(olderMembers)
+                // Deletions and conditions came with level 2.
+                .commandLevel(command -> command instanceof Change ? 2 : 0)
+                .commandCheck(command -> check(command, store))
+                .maxEntryBytes(maxEntryBytes)
+                .formatter(Object::toString)
+                .snapshotFormatter(
+                        map -> map instanceof HashStore heap ? heap.pin().size() + " values" : "values on disk");
+        return dialect == null ? builder : builder.dialect(dialect);
+    }
+
+    private void check(MapCommand command, MapMachine store) {
+        if (olderMembers && command instanceof Change) {
+            throw new CommandRefusedException(
+                    "members of an older version know no deletions and conditions: restart this"
+                            + " one without --older-members when all are upgraded");
+        }
+        if (!(store instanceof HashStore heap)) {
+            return;
+        }
+        // Before the heap is full: while a member restores a snapshot, it has the state twice.
+        long most = maxStateBytes == null ? Runtime.getRuntime().maxMemory() / 5 * 2 : maxStateBytes;
+        long used = heap.pin().heapBytes();
+        if (command.value() != null && used >= most) {
+            throw new CommandRefusedException("the state takes " + used + " bytes of memory, at most " + most
+                    + " are allowed: delete entries, or raise --max-state-bytes and the heap");
+        }
+    }
+
+    /** How large a command may be. */
+    public int maxEntryBytes() {
+        return maxEntryBytes;
+    }
+}

@@ -1,0 +1,272 @@
+package dev.coracle.server.internal.memstore;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.coracle.Consistency;
+import dev.coracle.Raft;
+import dev.coracle.codec.Dialect;
+import dev.coracle.server.internal.web.AfterStart;
+import dev.coracle.server.internal.web.HttpText;
+import dev.coracle.server.internal.web.PendingRequests;
+import dev.coracle.server.internal.web.StateRoutes;
+import dev.coracle.server.internal.web.UnreadParts;
+import io.javalin.config.RoutesConfig;
+import io.javalin.http.Context;
+import io.javalin.http.HttpResponseException;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The requests for the entries of memstore's map.
+ *
+ * <table>
+ * <caption>Requests</caption>
+ * <tr><th>request</th><th>answer</th></tr>
+ * <tr><td>{@code PUT /store/{key}}</td><td>not in raftify: {@code OK} when the body is stored, as it is</td></tr>
+ * <tr><td>{@code DELETE /store/{key}}</td><td>not in raftify: {@code OK} when there is no value any more</td></tr>
+ * <tr><td>{@code GET /store}</td><td>not in raftify: the entries as JSON, ascending by key, 100 of them or {@code
+ *     ?limit=N}; the answer's {@code next} is there if there are more, for {@code ?after=KEY}</td></tr>
+ * <tr><td>{@code PUT /store/{key}/{value}}</td><td>{@code OK} when the value is stored; the value may be empty</td></tr>
+ * <tr><td>{@code GET /store/{key}}</td><td>the value, linearizable, with an {@code ETag}; {@code ?consistency=lease} saves the round of
+ *     messages and trusts the clocks, {@code ?consistency=stale} reads what this member has</td></tr>
+ * <tr><td>{@code GET /digest}</td><td>not in raftify: the number of entries and the SHA-256 of what a snapshot of the
+ *     state would hold, both of one moment, and an index that was applied before it; takes {@code consistency} as
+ *     well</td></tr>
+ * </table>
+ *
+ * <p>{@code PUT} and {@code DELETE} take conditions: {@code If-Match} with the value's {@code ETag}, or {@code *} for any
+ * value, and {@code If-None-Match: *} for none. If the condition does not hold, the answer is 412 and nothing is changed.
+ *
+ * <p>Keys are decimal u64. Values are UTF-8, escaped by percent signs where a URL needs it; a plus sign is itself. U+0000 cannot
+ * be part of a URL. A query, fragment or body beside a value in the path is refused, as is the body of a {@code DELETE}.
+ *
+ * <p>The status is 404 for a key without a value, 409 for a value when the state is at its limit, and 413 for a value above the
+ * limit.
+ */
+public final class MapRoutes implements StateRoutes {
+    private static final String KEY = "/store/{key}";
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(5);
+    private static final int DEFAULT_PAGE = 100;
+    private static final int MOST_PAGE = 1_000;
+
+    /** After so many characters of values, a page ends. */
+    private static final long PAGE_CHARACTERS = 1 << 20;
+
+    private static final Pattern ETAG = Pattern.compile("\"([0-9a-f]{32})\"");
+
+    private final int maxValueBytes;
+    private final PendingRequests pending;
+    private final AfterStart<Raft<MapCommand, Boolean, ? extends MapMachine>> member = new AfterStart<>();
+
+    public MapRoutes(int maxValueBytes, PendingRequests pending) {
+        this.maxValueBytes = maxValueBytes;
+        this.pending = pending;
+    }
+
+    /** Begins to answer requests for a member that has started. */
+    public void serve(Raft<MapCommand, Boolean, ? extends MapMachine> raft) {
+        member.set(raft);
+    }
+
+    @Override
+    public void addTo(RoutesConfig routes) {
+        routes.put(KEY, this::putBody);
+        routes.put("/store/{key}/{value}", this::put);
+        // The router takes no empty parameter.
+        routes.put("/store/{key}/", this::put);
+        routes.delete(KEY, this::delete);
+        HttpText.answerReads(routes, KEY, this::get);
+        HttpText.answerReads(routes, "/store", this::list);
+        HttpText.answerReads(routes, "/digest", this::digest);
+    }
+
+    @Override
+    public String usage() {
+        return "PUT /store/{key} with the value as the body, PUT /store/{key}/{value}, with a slash in the value as %2F;"
+                + " DELETE /store/{key}; GET /store, /store/{key}, /digest; ";
+    }
+
+    @Override
+    public int maxBodyBytes() {
+        return maxValueBytes;
+    }
+
+    private void put(Context context) {
+        UnreadParts.refuseQuery(context, "; in a value, ? is %3F");
+        UnreadParts.refuseFragment(context, "; in a value, # is %23");
+        UnreadParts.refuseBody(context, "; the value is the end of the path");
+        write(context, HttpText.u64("key", context, 2), HttpText.segment("value", context, 3));
+    }
+
+    private void delete(Context context) {
+        UnreadParts.refuseBody(context, "");
+        write(context, HttpText.u64("key", context, 2), null);
+    }
+
+    private void putBody(Context context) {
+        long key = HttpText.u64("key", context, 2);
+        long length = context.req().getContentLengthLong();
+        if (length > maxValueBytes) {
+            throw new HttpResponseException(413, "body: " + length + " bytes, must not exceed " + maxValueBytes);
+        }
+        if (length <= 0 && context.header("Transfer-Encoding") == null) {
+            throw new HttpResponseException(
+                    400, "body: it is missing; to store an empty value, send PUT " + context.path() + "/");
+        }
+        try {
+            write(
+                    context,
+                    key,
+                    StandardCharsets.UTF_8
+                            .newDecoder()
+                            .decode(ByteBuffer.wrap(context.bodyAsBytes()))
+                            .toString());
+        } catch (CharacterCodingException e) {
+            throw new HttpResponseException(400, "body: it is no UTF-8");
+        }
+    }
+
+    /** Puts a value, or deletes the one that is there. */
+    private void write(Context context, long key, @Nullable String value) {
+        String condition = condition(context);
+        MapCommand command =
+                value != null && condition == null ? new Insert(key, value) : new Change(key, value, condition);
+        if (command instanceof Change && member.get().dialect() != Dialect.NATIVE) {
+            throw new HttpResponseException(
+                    409, "the nodes of raftify in this cluster know no deletions and conditions");
+        }
+        pending.answer(context, () -> member.get().propose(command), done -> {
+            if (done) {
+                HttpText.plain(context, "OK");
+            } else {
+                HttpText.plain(
+                        context.status(412),
+                        condition != null && condition.isEmpty()
+                                ? "there is a value at this key"
+                                : "there is no such value at this key any more; GET tells the present one and its ETag");
+            }
+        });
+    }
+
+    /** What a request says of the value that must be there, as a {@link Change} has it. */
+    private static @Nullable String condition(Context context) {
+        String match = context.header("If-Match");
+        String noneMatch = context.header("If-None-Match");
+        if (match == null && noneMatch == null) {
+            return null;
+        }
+        if (match == null && "*".equals(noneMatch)) {
+            return Change.ABSENT;
+        }
+        if (noneMatch != null) {
+            throw new HttpResponseException(400, "If-None-Match: must be *, and alone");
+        }
+        if ("*".equals(match)) {
+            return Change.PRESENT;
+        }
+        Matcher tag = ETAG.matcher(String.valueOf(match));
+        if (!tag.matches()) {
+            throw new HttpResponseException(
+                    400,
+                    "If-Match: " + HttpText.abbreviated(String.valueOf(match)) + " must be *, or the ETag of a GET");
+        }
+        return tag.group(1);
+    }
+
+    private void get(Context context) {
+        long key = HttpText.u64("key", context, 2);
+        read(context, store -> Optional.ofNullable(store.get(key)), found -> {
+            String value = found.orElseThrow(() -> new HttpResponseException(404, "there is no value at this key"));
+            HttpText.plain(context.header("ETag", '"' + Change.tag(value) + '"'), value);
+        });
+    }
+
+    private void list(Context context) {
+        Long after = null;
+        int limit = DEFAULT_PAGE;
+        Consistency consistency = Consistency.LINEARIZABLE;
+        for (Map.Entry<String, List<String>> parameter : context.queryParamMap().entrySet()) {
+            String name = parameter.getKey();
+            String value = parameter.getValue().get(0);
+            switch (name) {
+                case "after" -> after = HttpText.u64("after", value);
+                case "limit" -> {
+                    long asked = HttpText.u64("limit", value);
+                    if (asked < 1 || asked > MOST_PAGE) {
+                        throw new HttpResponseException(400, "limit: " + value + " must be from 1 to " + MOST_PAGE);
+                    }
+                    limit = (int) asked;
+                }
+                case "consistency" -> consistency = consistency("consistency=" + value);
+                default ->
+                    throw new HttpResponseException(
+                            400, "query: \"" + HttpText.abbreviated(name) + "\" must be after, limit or consistency");
+            }
+        }
+        Long start = after;
+        int most = limit;
+        read(context, consistency, map -> page(map, start, most), page -> HttpText.json(context, page.toString()));
+    }
+
+    private static ObjectNode page(MapMachine map, @Nullable Long after, int most) {
+        ObjectNode page = JsonNodeFactory.instance.objectNode();
+        ArrayNode entries = page.putArray("entries");
+        List<Map.Entry<Long, String>> found = map.after(after, most, PAGE_CHARACTERS);
+        found.forEach(entry -> entries.addObject()
+                .put("key", Long.toUnsignedString(entry.getKey()))
+                .put("value", entry.getValue()));
+        if (!found.isEmpty()) {
+            Long last = found.get(found.size() - 1).getKey();
+            if (!map.after(last, 1, 1).isEmpty()) {
+                page.put("next", Long.toUnsignedString(last));
+            }
+        }
+        return page;
+    }
+
+    private void digest(Context context) {
+        long applied = member.get().status().applied();
+        read(context, MapMachine::snapshot, snapshot -> {
+            MapDigest digest = MapDigest.of(snapshot);
+            HttpText.json(
+                    context,
+                    "{\"applied\":" + applied + ",\"entries\":" + digest.entries() + ",\"sha256\":\"" + digest.sha256()
+                            + "\"}");
+        });
+    }
+
+    /** Reads the state as the query {@code consistency} asks for. */
+    private <T> void read(Context context, Function<MapMachine, T> query, Consumer<T> onDone) {
+        read(context, consistency(Objects.requireNonNullElse(context.queryString(), "")), query, onDone);
+    }
+
+    private <T> void read(Context context, Consistency consistency, Function<MapMachine, T> query, Consumer<T> onDone) {
+        pending.answer(context, () -> member.get().read(consistency, query, READ_TIMEOUT), onDone);
+    }
+
+    /** What a part of a query asks for; linearizable if it is empty. */
+    private static Consistency consistency(String asked) {
+        return switch (asked) {
+            case "", "consistency=linearizable" -> Consistency.LINEARIZABLE;
+            case "consistency=lease" -> Consistency.LEASE;
+            case "consistency=stale" -> Consistency.STALE;
+            default ->
+                throw new HttpResponseException(
+                        400,
+                        "query: \"" + HttpText.abbreviated(asked)
+                                + "\" must be consistency=linearizable, consistency=lease or consistency=stale");
+        };
+    }
+}

@@ -1,0 +1,211 @@
+package dev.coracle.server.internal.memstore;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An immutable map from u64 to text, ascending by key. A change gives a new map, which shares all but one path with the old
+ * one; so whoever holds a map can read it in any thread for as long as it likes, and a snapshot is nothing but a reference.
+ *
+ * <p>It is an AVL tree. A balanced one, since its keys come from clients: with chosen keys, a tree whose shape depends on
+ * luck grows so deep that the recursion ends in a stack overflow, on all members at the same entry.
+ */
+final class TextMap {
+    /** The map without entries. */
+    static final TextMap EMPTY = new TextMap(null, 0, 0);
+
+    /** What an entry takes beside its text, with compressed pointers: the node, the string and the head of its array. */
+    private static final int ENTRY_BYTES = 80;
+
+    /** Takes entries, one after the other. */
+    @FunctionalInterface
+    interface Visitor {
+        void visit(long key, String value) throws IOException;
+    }
+
+    private record Node(
+            long key,
+            String value,
+            @Nullable Node left,
+            @Nullable Node right,
+            int height) {
+        Node(long key, String value, @Nullable Node left, @Nullable Node right) {
+            this(key, value, left, right, 1 + Math.max(heightOf(left), heightOf(right)));
+        }
+
+        static int heightOf(@Nullable Node node) {
+            return node == null ? 0 : node.height;
+        }
+    }
+
+    private final @Nullable Node root;
+    private final long size;
+    private final long heapBytes;
+
+    private TextMap(@Nullable Node root, long size, long heapBytes) {
+        this.root = root;
+        this.size = size;
+        this.heapBytes = heapBytes;
+    }
+
+    /** How many entries it has. */
+    long size() {
+        return size;
+    }
+
+    /** About how much memory it takes. */
+    long heapBytes() {
+        return heapBytes;
+    }
+
+    /** How many entries lie on the longest path. */
+    int height() {
+        return Node.heightOf(root);
+    }
+
+    /** The value at {@code key}, or null. */
+    @Nullable
+    String get(long key) {
+        Node node = root;
+        while (node != null) {
+            int order = Long.compareUnsigned(key, node.key);
+            if (order == 0) {
+                return node.value;
+            }
+            node = order < 0 ? node.left : node.right;
+        }
+        return null;
+    }
+
+    /** This map with {@code value} at {@code key}. */
+    TextMap put(long key, String value) {
+        String old = get(key);
+        return new TextMap(
+                put(root, key, value), old == null ? size + 1 : size, heapBytes + heapBytes(value) - heapBytes(old));
+    }
+
+    /** This map without a value at {@code key}. */
+    TextMap remove(long key) {
+        String old = get(key);
+        return old == null ? this : new TextMap(remove(root, key), size - 1, heapBytes - heapBytes(old));
+    }
+
+    /** What an entry with a value takes. A string has a byte a character, or two if one of them is beyond Latin-1. */
+    private static long heapBytes(@Nullable String value) {
+        if (value == null) {
+            return 0;
+        }
+        for (int i = 0; i < value.length(); i++) {
+            if (value.charAt(i) > 0xff) {
+                return ENTRY_BYTES + 2L * value.length();
+            }
+        }
+        return ENTRY_BYTES + (long) value.length();
+    }
+
+    /**
+     * The entries behind a key, ascending: as many as {@code most}, and no more once their texts have {@code mostCharacters}.
+     *
+     * @param key null for the beginning
+     */
+    List<Map.Entry<Long, String>> after(@Nullable Long key, int most, long mostCharacters) {
+        List<Map.Entry<Long, String>> entries = new ArrayList<>();
+        long characters = 0;
+        Node next = behind(key);
+        while (next != null && entries.size() < most && characters < mostCharacters) {
+            entries.add(Map.entry(next.key, next.value));
+            characters += next.value.length();
+            next = behind(next.key);
+        }
+        return entries;
+    }
+
+    /** The entry with the lowest key that is higher than {@code key}, or the first one. */
+    private @Nullable Node behind(@Nullable Long key) {
+        Node found = null;
+        Node node = root;
+        while (node != null) {
+            boolean isBehind = key == null || Long.compareUnsigned(node.key, key) > 0;
+            found = isBehind ? node : found;
+            node = isBehind ? node.left : node.right;
+        }
+        return found;
+    }
+
+    private static Node put(@Nullable Node node, long key, String value) {
+        if (node == null) {
+            return new Node(key, value, null, null);
+        }
+        int order = Long.compareUnsigned(key, node.key);
+        if (order == 0) {
+            return new Node(key, value, node.left, node.right, node.height);
+        }
+        return order < 0
+                ? balanced(node, put(node.left, key, value), node.right)
+                : balanced(node, node.left, put(node.right, key, value));
+    }
+
+    private static @Nullable Node remove(@Nullable Node node, long key) {
+        if (node == null) {
+            return null;
+        }
+        int order = Long.compareUnsigned(key, node.key);
+        if (order < 0) {
+            return balanced(node, remove(node.left, key), node.right);
+        }
+        if (order > 0) {
+            return balanced(node, node.left, remove(node.right, key));
+        }
+        if (node.left == null || node.right == null) {
+            return node.left == null ? node.right : node.left;
+        }
+        Node next = node.right;
+        while (next.left != null) {
+            next = next.left;
+        }
+        return balanced(next, node.left, remove(node.right, next.key));
+    }
+
+    /** The entry of {@code top} above two trees whose heights differ by at most two. */
+    private static Node balanced(Node top, @Nullable Node left, @Nullable Node right) {
+        int lean = Node.heightOf(left) - Node.heightOf(right);
+        if (lean > 1) {
+            Node high = Objects.requireNonNull(left);
+            if (Node.heightOf(high.left) >= Node.heightOf(high.right)) {
+                return above(high, high.left, above(top, high.right, right));
+            }
+            Node middle = Objects.requireNonNull(high.right);
+            return above(middle, above(high, high.left, middle.left), above(top, middle.right, right));
+        }
+        if (lean < -1) {
+            Node high = Objects.requireNonNull(right);
+            if (Node.heightOf(high.right) >= Node.heightOf(high.left)) {
+                return above(high, above(top, left, high.left), high.right);
+            }
+            Node middle = Objects.requireNonNull(high.left);
+            return above(middle, above(top, left, middle.left), above(high, middle.right, high.right));
+        }
+        return above(top, left, right);
+    }
+
+    private static Node above(Node entry, @Nullable Node left, @Nullable Node right) {
+        return new Node(entry.key, entry.value, left, right);
+    }
+
+    /** Shows all entries to {@code visitor}, ascending by key. */
+    void forEach(Visitor visitor) throws IOException {
+        forEach(root, visitor);
+    }
+
+    private static void forEach(@Nullable Node node, Visitor visitor) throws IOException {
+        if (node != null) {
+            forEach(node.left, visitor);
+            visitor.visit(node.key, node.value);
+            forEach(node.right, visitor);
+        }
+    }
+}

@@ -1,0 +1,200 @@
+package dev.coracle.server.internal.settings;
+
+import java.math.BigDecimal;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The settings of a file that raftify reads: the {@code common_raftnode_config.toml} that its memstore has for all nodes,
+ * or one with the tables of its {@code load_configs}. Every key may be left out, and stand at the top or in any of the
+ * tables.
+ *
+ * @param tickInterval the unit of the two below; {@code tick_interval}, in seconds
+ * @param electionTicks after how many ticks without a leader there is an election; {@code election_tick}
+ * @param heartbeatTicks how many ticks lie between two heartbeats; {@code heartbeat_tick}
+ * @param snapshotInterval how long after a snapshot the next one is taken, zero for no limit; {@code snapshot_interval}, in
+ *     seconds
+ * @param clusterName the name of the cluster; {@code cluster_id}
+ * @param warnings what the file asks for and this program does not do, one line each
+ * @param unsupported the places of settings without effect that must not be ignored, by what they decide
+ */
+public record RaftifyConfig(
+        Duration tickInterval,
+        int electionTicks,
+        int heartbeatTicks,
+        Duration snapshotInterval,
+        String clusterName,
+        List<String> warnings,
+        Map<Concern, String> unsupported) {
+    /** What a setting of raftify decides that only an option can decide here. */
+    public enum Concern {
+        DATA,
+        MEMBERSHIP,
+        SECURITY
+    }
+
+    /** What holds without a file: the framework's defaults. */
+    public static final RaftifyConfig DEFAULT =
+            new RaftifyConfig(Duration.ofMillis(100), 10, 1, Duration.ZERO, "default", List.of(), Map.of());
+
+    private static final BigDecimal LEAST_TICK_SECONDS = new BigDecimal("0.001");
+    private static final BigDecimal MOST_TICK_SECONDS = new BigDecimal("60");
+    private static final BigDecimal MOST_SNAPSHOT_SECONDS =
+            new BigDecimal(Duration.ofDays(365).toSeconds());
+    private static final int MOST_TICKS = 10_000;
+
+    private static final List<String> TABLES = List.of("raft_config", "raft", "cluster", "storage", "node");
+    private static final List<String> SETTINGS = List.of(
+            "tick_interval",
+            "election_tick",
+            "heartbeat_tick",
+            "snapshot_interval",
+            "cluster_id",
+            "save_compacted_logs",
+            "compacted_log_size_threshold",
+            "omit_heartbeat_log");
+
+    /** Settings of raftify, and of the raft-rs below it, for which there is nothing here that could be set. */
+    private static final List<String> WITHOUT_EFFECT = List.of(
+            "applied",
+            "batch_append",
+            "bootstrap_from_snapshot",
+            "check_quorum",
+            "client_tls_config",
+            "compacted_log_dir",
+            "conf_change_request_timeout",
+            "disable_proposal_forwarding",
+            "id",
+            "initial_peers",
+            "lmdb_map_size",
+            "log_dir",
+            "max_apply_unpersisted_log_limit",
+            "max_committed_size_per_ready",
+            "max_election_tick",
+            "max_inflight_msgs",
+            "max_size_per_msg",
+            "max_uncommitted_size",
+            "min_election_tick",
+            "peers",
+            "pre_vote",
+            "priority",
+            "read_only_option",
+            "server_tls_config",
+            "skip_bcast_commit",
+            "terminate_on_remove",
+            "tls");
+
+    private static final List<String> KEYS =
+            Stream.concat(SETTINGS.stream(), WITHOUT_EFFECT.stream()).toList();
+
+    /** Reads a file; besides these settings it may have a table with options, which {@link SettingsFile} reads. */
+    static TomlTable top(Path file, String optionsTable) throws ConfigException {
+        return TomlTable.read(
+                file,
+                Stream.of(TABLES, KEYS, List.of(optionsTable))
+                        .flatMap(List::stream)
+                        .toList());
+    }
+
+    /** Reads the settings of a file. */
+    static RaftifyConfig read(TomlTable top) throws ConfigException {
+        List<TomlTable> tables = new ArrayList<>(List.of(top));
+        for (String name : TABLES) {
+            TomlTable table = top.table(name, KEYS);
+            if (table != null) {
+                tables.add(table);
+            }
+        }
+        List<String> warnings = new ArrayList<>();
+        Map<Concern, String> unsupported = new EnumMap<>(Concern.class);
+        for (TomlTable table : tables) {
+            for (String key : WITHOUT_EFFECT) {
+                if (table.has(key)) {
+                    warnings.add(table.place(key) + ": has no effect here");
+                    Concern concern = concern(table, key);
+                    if (concern != null) {
+                        unsupported.putIfAbsent(concern, table.place(key));
+                    }
+                }
+            }
+        }
+        TomlTable saves = holder(tables, "save_compacted_logs");
+        if (saves != null && saves.bool("save_compacted_logs")) {
+            warnings.add(saves.place("save_compacted_logs")
+                    + ": has no effect here, entries that a snapshot covers are deleted");
+        }
+        TomlTable threshold = holder(tables, "compacted_log_size_threshold");
+        if (threshold != null) {
+            threshold.integer("compacted_log_size_threshold", 1, Long.MAX_VALUE);
+        }
+        TomlTable omits = holder(tables, "omit_heartbeat_log");
+        if (omits != null && !omits.bool("omit_heartbeat_log")) {
+            warnings.add(omits.place("omit_heartbeat_log") + ": has no effect here, heartbeats are never logged");
+        }
+
+        TomlTable election = holder(tables, "election_tick");
+        int electionTicks =
+                election == null ? DEFAULT.electionTicks : (int) election.integer("election_tick", 2, MOST_TICKS);
+        TomlTable heartbeat = holder(tables, "heartbeat_tick");
+        int heartbeatTicks =
+                heartbeat == null ? DEFAULT.heartbeatTicks : (int) heartbeat.integer("heartbeat_tick", 1, MOST_TICKS);
+        if (election != null && electionTicks <= heartbeatTicks) {
+            throw election.bad("election_tick", "must be greater than heartbeat_tick, " + heartbeatTicks);
+        }
+        if (heartbeat != null && electionTicks <= heartbeatTicks) {
+            throw heartbeat.bad("heartbeat_tick", "must be less than election_tick, " + electionTicks);
+        }
+        TomlTable name = holder(tables, "cluster_id");
+        return new RaftifyConfig(
+                seconds(tables, "tick_interval", LEAST_TICK_SECONDS, MOST_TICK_SECONDS, DEFAULT.tickInterval),
+                electionTicks,
+                heartbeatTicks,
+                seconds(tables, "snapshot_interval", BigDecimal.ZERO, MOST_SNAPSHOT_SECONDS, DEFAULT.snapshotInterval),
+                name == null ? DEFAULT.clusterName : name.text("cluster_id"),
+                List.copyOf(warnings),
+                Map.copyOf(unsupported));
+    }
+
+    /** Refuses a file with an unsupported setting of this concern. Called if no option decides it instead. */
+    public void requireNone(Concern concern, String consequence) throws ConfigException {
+        String place = unsupported.get(concern);
+        if (place != null) {
+            throw new ConfigException(place + ": has no effect here, so " + consequence + ", or remove the setting");
+        }
+    }
+
+    private static @Nullable Concern concern(TomlTable table, String key) {
+        return switch (key) {
+            case "log_dir" -> table.hasOtherThan(key, "\".\"", "\"./\"") ? Concern.DATA : null;
+            case "id" -> table.hasOtherThan(key, "0", "1") ? Concern.MEMBERSHIP : null;
+            case "peers", "initial_peers" -> table.hasOtherThan(key, "[]", "{}") ? Concern.MEMBERSHIP : null;
+            case "tls", "server_tls_config", "client_tls_config" ->
+                table.hasOtherThan(key, "false", "{\"enabled\":false}") ? Concern.SECURITY : null;
+            default -> null;
+        };
+    }
+
+    private static Duration seconds(
+            List<TomlTable> tables, String key, BigDecimal least, BigDecimal most, Duration otherwise)
+            throws ConfigException {
+        TomlTable table = holder(tables, key);
+        return table == null ? otherwise : table.duration(key, least, most);
+    }
+
+    /** The only table that has a value for {@code key}, or null. */
+    private static @Nullable TomlTable holder(List<TomlTable> tables, String key) throws ConfigException {
+        List<TomlTable> holders =
+                tables.stream().filter(table -> table.has(key)).toList();
+        if (holders.size() > 1) {
+            throw holders.get(1)
+                    .bad(key, "is there twice, also as " + holders.get(0).path(key) + "; keep one");
+        }
+        return holders.isEmpty() ? null : holders.get(0);
+    }
+}

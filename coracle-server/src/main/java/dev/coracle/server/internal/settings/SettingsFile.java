@@ -1,0 +1,132 @@
+package dev.coracle.server.internal.settings;
+
+import dev.coracle.commands.OptionsFromEnvironment;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.ParameterException;
+
+/**
+ * Options of {@code memstore} or {@code store} from the environment, and from the file that {@code --config} names. There
+ * they are in the table with the command's name, each without the dashes before it and with underscores for the others.
+ */
+public final class SettingsFile extends OptionsFromEnvironment {
+    /** The keys for which an empty value means the default. Elsewhere it is probably a template that was not filled in. */
+    private static final Set<String> MAY_BE_EMPTY = Set.of(
+            "web_server",
+            "listen_client_urls",
+            "advertise_client_urls",
+            "advertise_addr",
+            "ignore_cluster",
+            "replaces",
+            "priority",
+            "request_timeout",
+            "snapshot_entries",
+            "catch_up_entries",
+            "segment_bytes",
+            "max_entry_bytes",
+            "max_state_bytes");
+
+    // The file is read only once, since it may be a pipe.
+    private RaftifyConfig config = RaftifyConfig.DEFAULT;
+    private @Nullable ConfigException failure;
+    private @Nullable TomlTable options;
+
+    /** The file's settings outside of the command's table. */
+    public RaftifyConfig config() throws ConfigException {
+        if (failure != null) {
+            throw failure;
+        }
+        return config;
+    }
+
+    @Override
+    protected UnaryOperator<@Nullable String> more(CommandSpec command, UnaryOperator<@Nullable String> known) {
+        config = RaftifyConfig.DEFAULT;
+        failure = null;
+        options = null;
+        String file = known.apply("--config");
+        if (file == null) {
+            return super.more(command, known);
+        }
+        try {
+            TomlTable top = RaftifyConfig.top(Path.of(file), command.name());
+            options = optionsIn(top, command);
+            config = RaftifyConfig.read(top);
+        } catch (InvalidPathException e) {
+            throw new ParameterException(command.commandLine(), "--config: " + e.getMessage(), e);
+        } catch (ConfigException e) {
+            if (options == null && known.apply("--raft-addr") == null) {
+                // The parser would only report that option as missing.
+                throw refusal(command, e);
+            }
+            failure = e;
+        }
+        TomlTable table = options;
+        return name -> {
+            try {
+                return table == null ? null : value(table, command.findOption(name));
+            } catch (ConfigException e) {
+                throw refusal(command, e);
+            }
+        };
+    }
+
+    @Override
+    protected String placeOf(String option) {
+        return options == null ? option : options.place(key(option));
+    }
+
+    private static @Nullable TomlTable optionsIn(TomlTable top, CommandSpec command) {
+        List<String> keys = command.options().stream()
+                .filter(option -> !option.usageHelp() && !option.hidden())
+                .map(option -> key(option.longestName()))
+                .filter(key -> !key.equals("config"))
+                .toList();
+        try {
+            return top.table(command.name(), keys);
+        } catch (ConfigException e) {
+            throw refusal(command, e);
+        }
+    }
+
+    /** An option's value as it would be typed, or null. The parser checks numbers, durations and flags. */
+    private @Nullable String value(TomlTable table, OptionSpec option) throws ConfigException {
+        String key = key(option.longestName());
+        if (!table.has(key)) {
+            return null;
+        }
+        Class<?> type = option.auxiliaryTypes()[0];
+        List<String> values = table.scalars(key, type == String.class || type == Path.class);
+        if (option.isMultiValue() && values.isEmpty()) {
+            return null;
+        }
+        if (!option.isMultiValue() && values.size() > 1) {
+            throw table.bad(key, "must be one value, not a list");
+        }
+        if (values.stream().allMatch(String::isBlank) && !MAY_BE_EMPTY.contains(key)) {
+            throw table.bad(key, "must not be empty; give a value or remove the key");
+        }
+        String value = String.join(",", values);
+        String clusterId = config.clusterName();
+        if (key.equals("cluster_name")
+                && !clusterId.equals(value)
+                && !clusterId.equals(RaftifyConfig.DEFAULT.clusterName())) {
+            throw table.bad(key, "contradicts cluster_id, \"" + clusterId + "\"; keep one");
+        }
+        return value;
+    }
+
+    private static ParameterException refusal(CommandSpec command, ConfigException cause) {
+        return new ParameterException(command.commandLine(), String.valueOf(cause.getMessage()), cause);
+    }
+
+    private static String key(String option) {
+        return option.replaceFirst("^--", "").replace('-', '_');
+    }
+}

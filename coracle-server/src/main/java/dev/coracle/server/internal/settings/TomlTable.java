@@ -1,0 +1,243 @@
+package dev.coracle.server.internal.settings;
+
+import com.fasterxml.jackson.core.JsonLocation;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.dataformat.toml.TomlMapper;
+import dev.coracle.commands.DurationConverter;
+import java.io.IOException;
+import java.io.InputStream;
+import java.math.BigDecimal;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.TypeConversionException;
+
+/** A table of a TOML file, whose every key must be known: a key with a slip of the pen would be ignored otherwise. */
+final class TomlTable {
+    private static final int MAX_FILE_BYTES = 1 << 20;
+
+    private final Path file;
+    private final String source;
+    private final String name;
+    private final JsonNode node;
+
+    private TomlTable(Path file, String source, String name, JsonNode node, List<String> keys) throws ConfigException {
+        this.file = file;
+        this.source = source;
+        this.name = name;
+        this.node = node;
+        if (!node.isObject()) {
+            throw new ConfigException(file + ": " + name + ": " + node + " must be a table");
+        }
+        for (Iterator<String> names = node.fieldNames(); names.hasNext(); ) {
+            String key = names.next();
+            if (!keys.contains(key)) {
+                throw new ConfigException(place(key) + ": unknown key, " + Spelling.advice(key, keys));
+            }
+        }
+    }
+
+    /**
+     * Reads a file.
+     *
+     * @param keys those that may stand at its top
+     */
+    static TomlTable read(Path file, List<String> keys) throws ConfigException {
+        try (InputStream in = Files.newInputStream(file)) {
+            byte[] bytes = in.readNBytes(MAX_FILE_BYTES + 1);
+            if (bytes.length > MAX_FILE_BYTES) {
+                throw new ConfigException(file + ": is too large, must be at most " + MAX_FILE_BYTES + " bytes");
+            }
+            String source = decoded(bytes);
+            return new TomlTable(file, source, "", new TomlMapper().readTree(source), keys);
+        } catch (NoSuchFileException e) {
+            throw new ConfigException(file + ": there is no such file");
+        } catch (JsonProcessingException e) {
+            JsonLocation at = e.getLocation();
+            String place = at == null ? "" : "line " + at.getLineNr() + ", column " + at.getColumnNr() + ": ";
+            throw new ConfigException(file + ": " + place + "no TOML: " + firstLine(e.getOriginalMessage()));
+        } catch (IOException e) {
+            throw new ConfigException(file + ": cannot be read: " + e);
+        }
+    }
+
+    /**
+     * The text of a file as people save it: UTF-8, or UTF-16 if a byte-order mark says so; lines that end as on any
+     * system; no-break spaces from web pages. These become tabs, and undecodable bytes U+FFFD: {@link #legible} refuses both
+     * in values.
+     */
+    private static String decoded(byte[] bytes) {
+        boolean wide = bytes.length >= 2
+                && ((bytes[0] == (byte) 0xfe && bytes[1] == (byte) 0xff)
+                        || (bytes[0] == (byte) 0xff && bytes[1] == (byte) 0xfe));
+        String text = new String(bytes, wide ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8)
+                .replace("\r\n", "\n")
+                .replace('\r', '\n')
+                .replace('\u00a0', '\t');
+        return text.startsWith("\ufeff") ? text.substring(1) : text;
+    }
+
+    /** The table at {@code key}, or null. */
+    @Nullable
+    TomlTable table(String key, List<String> keys) throws ConfigException {
+        JsonNode value = node.get(key);
+        return value == null ? null : new TomlTable(file, source, path(key), value, keys);
+    }
+
+    /** The tables of the array at {@code key}; none if there is no such key. */
+    List<TomlTable> tables(String key, List<String> keys) throws ConfigException {
+        List<TomlTable> tables = new ArrayList<>();
+        JsonNode array = node.get(key);
+        if (array != null) {
+            if (!array.isArray()) {
+                throw bad(key, "must be an array of tables");
+            }
+            for (int i = 0; i < array.size(); i++) {
+                tables.add(new TomlTable(file, source, path(key) + "[" + i + "]", array.get(i), keys));
+            }
+        }
+        return tables;
+    }
+
+    /**
+     * The value at {@code key}, or the elements of its list, as they would be typed for an option.
+     *
+     * @param verbatim whether the spelling matters, as in a name: TOML reads {@code 1.10} as 1.1 and {@code 0x10} as 16
+     */
+    List<String> scalars(String key, boolean verbatim) throws ConfigException {
+        JsonNode value = value(key);
+        List<String> texts = new ArrayList<>();
+        for (JsonNode element : value.isArray() ? value : List.of(value)) {
+            if (element.isContainerNode()) {
+                throw bad(key, "must be a plain value, not a table or a nested list");
+            }
+            if (verbatim && !element.isTextual() && !(element.isNumber() && isSpelled(key, element.asText()))) {
+                throw bad(key, "must be a text in quotes");
+            }
+            texts.add(legible(key, element.asText()));
+        }
+        return texts;
+    }
+
+    private boolean isSpelled(String key, String number) {
+        return Pattern.compile("(?m)^[^#\n]*" + key + "[\"']?\\s*=\\s*" + Pattern.quote(number) + "(?![\\w.])")
+                .matcher(source)
+                .find();
+    }
+
+    /** Whether {@code key} has a value that is none of {@code neutral}, which are written as JSON. */
+    boolean hasOtherThan(String key, String... neutral) {
+        return has(key) && !List.of(neutral).contains(node.get(key).toString());
+    }
+
+    /** Whether {@code key} has a value. */
+    boolean has(String key) {
+        return node.has(key);
+    }
+
+    /** The truth value at {@code key}. */
+    boolean bool(String key) throws ConfigException {
+        JsonNode value = value(key);
+        if (!value.isBoolean()) {
+            throw bad(key, "must be true or false");
+        }
+        return value.booleanValue();
+    }
+
+    /** The whole number at {@code key}, from {@code least} to {@code most}. */
+    long integer(String key, long least, long most) throws ConfigException {
+        JsonNode value = value(key);
+        if (!value.canConvertToExactIntegral()
+                || !value.canConvertToLong()
+                || value.longValue() < least
+                || value.longValue() > most) {
+            throw bad(
+                    key,
+                    "must be a whole number from " + least + " to " + most
+                            + (value.isTextual() ? ", without quotes" : ""));
+        }
+        return value.longValue();
+    }
+
+    /** The duration at {@code key}, from {@code least} to {@code most} seconds: a number of seconds, or a text with a unit. */
+    Duration duration(String key, BigDecimal least, BigDecimal most) throws ConfigException {
+        JsonNode value = value(key);
+        String rule = "must be a number from " + least + " to " + most
+                + " (seconds, without quotes), or have a unit, as in \"5s\"";
+        BigDecimal seconds;
+        // Infinity and NaN are numbers to TOML, and have no decimal value.
+        if (value.isNumber() && Double.isFinite(value.doubleValue())) {
+            seconds = value.decimalValue();
+        } else if (value.isTextual() && value.textValue().matches(".*[a-zA-Z]")) {
+            try {
+                seconds = BigDecimal.valueOf(
+                        new DurationConverter().convert(value.textValue()).toNanos(), 9);
+            } catch (TypeConversionException e) {
+                throw bad(key, rule);
+            }
+        } else {
+            throw bad(key, rule);
+        }
+        if (seconds.compareTo(least) < 0 || seconds.compareTo(most) > 0) {
+            throw bad(key, rule);
+        }
+        return Duration.ofNanos(seconds.movePointRight(9).longValue());
+    }
+
+    /** The text at {@code key}. */
+    String text(String key) throws ConfigException {
+        JsonNode value = value(key);
+        if (!value.isTextual()) {
+            throw bad(key, "must be a text");
+        }
+        return legible(key, value.textValue());
+    }
+
+    private String legible(String key, String text) throws ConfigException {
+        if (text.indexOf('\ufffd') >= 0) {
+            throw bad(key, "has characters that are no UTF-8; save the file in that encoding");
+        }
+        if (text.chars().anyMatch(Character::isISOControl)) {
+            throw bad(
+                    key,
+                    "has a no-break space or a control character; retype it, in single quotes if it has backslashes");
+        }
+        return text;
+    }
+
+    /** A complaint about the value at {@code key}, with the rule that it breaks. */
+    ConfigException bad(String key, String rule) {
+        JsonNode value = node.get(key);
+        return new ConfigException(place(key) + ": " + (value == null ? "is missing," : value) + " " + rule);
+    }
+
+    private JsonNode value(String key) throws ConfigException {
+        JsonNode value = node.get(key);
+        if (value == null) {
+            throw new ConfigException(place(key) + ": is missing");
+        }
+        return value;
+    }
+
+    /** The file and the whole key, as complaints begin. */
+    String place(String key) {
+        return file + ": " + path(key);
+    }
+
+    /** The whole key. */
+    String path(String key) {
+        return name.isEmpty() ? key : name + "." + key;
+    }
+
+    private static String firstLine(String text) {
+        return text.lines().findFirst().orElse("");
+    }
+}

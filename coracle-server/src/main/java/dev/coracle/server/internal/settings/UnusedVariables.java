@@ -1,0 +1,66 @@
+package dev.coracle.server.internal.settings;
+
+import dev.coracle.commands.OptionsFromEnvironment;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import picocli.CommandLine.Model.ArgGroupSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.ParseResult;
+
+/** Finds {@code CORACLE_} variables that set nothing. Their values are never printed, since they may be secrets. */
+public final class UnusedVariables {
+    private static final String PREFIX = "CORACLE_";
+
+    /** Variables that are read elsewhere, and those that Kubernetes sets for services named {@code coracle…}. */
+    private static final Pattern FOREIGN =
+            Pattern.compile(PREFIX + "(LOG|AT|KEY_PASSWORD|(.*_)?(SERVICE_HOST|PORT)(_.*)?)");
+
+    private UnusedVariables() {}
+
+    /**
+     * Returns a warning for each such variable.
+     *
+     * @throws IllegalArgumentException if one looks like the misspelled name of an option that is not set otherwise
+     */
+    public static List<String> check(Map<String, String> environment, ParseResult parsed) {
+        Map<String, OptionSpec> options = new TreeMap<>();
+        parsed.commandSpec().options().stream()
+                .filter(option -> !option.usageHelp())
+                .forEach(option -> options.put(OptionsFromEnvironment.variable(option.longestName()), option));
+        List<String> warnings = new ArrayList<>();
+        new TreeMap<>(environment).forEach((name, value) -> {
+            if (options.containsKey(name)) {
+                if (value.isEmpty()) {
+                    warnings.add(name + ": is empty, and counts as not set");
+                }
+            } else if (name.startsWith(PREFIX) && !FOREIGN.matcher(name).matches()) {
+                options.forEach((known, option) -> {
+                    if (!value.isEmpty() && resembles(name, known) && !isDecided(option, parsed)) {
+                        throw new IllegalArgumentException(
+                                name + ": unknown variable, did you mean " + known + "? Rename or unset it");
+                    }
+                });
+                warnings.add(name + ": unknown variable, has no effect");
+            }
+        });
+        return warnings;
+    }
+
+    /**
+     * Matches one typing error, and words that are spelled out, such as {@code DATA_DIRECTORY}. A wider match would refuse the
+     * variables of scripts: {@code REPLICAS} differs from {@code REPLACES} in two letters.
+     */
+    private static boolean resembles(String name, String known) {
+        return name.matches(known + "(ESS|ESSES|ECTORY|IFICATE|URATION|_?FILE|_?PATH)")
+                || Spelling.isOneTypo(name, known);
+    }
+
+    private static boolean isDecided(OptionSpec option, ParseResult parsed) {
+        ArgGroupSpec group = option.group();
+        List<OptionSpec> alternatives = group != null && group.exclusive() ? group.options() : List.of(option);
+        return alternatives.stream().anyMatch(parsed::hasMatchedOption);
+    }
+}

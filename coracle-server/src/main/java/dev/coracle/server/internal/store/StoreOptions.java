@@ -1,0 +1,126 @@
+package dev.coracle.server.internal.store;
+
+import dev.coracle.TlsFiles;
+import dev.coracle.etcd.EtcdServer;
+import dev.coracle.node.transport.HostPort;
+import dev.coracle.server.internal.base.Loggers;
+import dev.coracle.server.internal.member.MemberOptions;
+import dev.coracle.server.internal.member.MemberProcess;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options of {@code store} that are about its member and its clients. */
+public final class StoreOptions extends MemberOptions {
+    private static final String LISTEN = "--listen-client-urls";
+    private static final String ADVERTISE = "--advertise-client-urls";
+
+    @Option(
+            names = LISTEN,
+            paramLabel = "URL",
+            split = ",",
+            description =
+                    "Where etcd's API is served: http://HOST:PORT trusts everybody, https://HOST:PORT shows --cert and"
+                            + " asks clients for theirs; default: nowhere.")
+    private List<String> listenUrls = List.of();
+
+    @Option(
+            names = ADVERTISE,
+            paramLabel = "URL",
+            split = ",",
+            description = "Where clients reach this member, as etcd's member list shows it; default: where it listens.")
+    private List<String> advertisedUrls = List.of();
+
+    @Option(
+            names = "--client-cacert",
+            paramLabel = "FILE",
+            description = "The certificates of which one must have signed those of etcd's clients; default: --cacert.")
+    private @Nullable Path clientAuthorities;
+
+    @Option(
+            names = "--max-state-bytes",
+            paramLabel = "N",
+            description =
+                    "Sets for all members how much the keys and leases may take before growth is refused; at first"
+                            + " 134217728. The history takes up to 64 MiB more.")
+    private @Nullable Long maxStateBytes;
+
+    public StoreOptions() {
+        super("store");
+    }
+
+    /** The limit to give the cluster, or null to leave it. */
+    public @Nullable Long maxStateBytes() {
+        if (maxStateBytes != null && maxStateBytes < 0) {
+            throw new IllegalArgumentException("--max-state-bytes: " + maxStateBytes + " must not be negative");
+        }
+        return maxStateBytes;
+    }
+
+    /** The server for etcd's clients, checked as far as that is possible without a member; null if none is wanted. */
+    public EtcdServer.@Nullable Builder etcd() throws IOException {
+        boolean encrypted = listenUrls.stream().anyMatch(url -> url.strip().startsWith("https:"));
+        if (clientAuthorities != null && !encrypted) {
+            throw new IllegalArgumentException("--client-cacert: has no effect unless " + LISTEN + " has an https URL");
+        }
+        if (listenUrls.isEmpty()) {
+            if (!advertisedUrls.isEmpty()) {
+                throw new IllegalArgumentException(ADVERTISE + ": has no effect without " + LISTEN);
+            }
+            return null;
+        }
+        EtcdServer.Builder server = named(LISTEN, listenUrls, EtcdServer::builder);
+        named(ADVERTISE, advertisedUrls, server::advertise);
+        if (encrypted) {
+            server.tls(clientTls());
+        }
+        for (String url : listenUrls) {
+            probe(URI.create(url.strip()));
+        }
+        return server;
+    }
+
+    private static EtcdServer.Builder named(
+            String option, List<String> urls, Function<String[], EtcdServer.Builder> setter) {
+        try {
+            return setter.apply(urls.toArray(String[]::new));
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(String.valueOf(e.getMessage()).replaceFirst("^[^:]*", option), e);
+        }
+    }
+
+    private TlsFiles clientTls() throws IOException {
+        TlsFiles files = certificateTrusting(clientAuthorities);
+        if (files == null) {
+            throw new IllegalArgumentException(LISTEN + ": https needs a certificate; give --cert and --cacert");
+        }
+        if (usesCertificateRoles() && clientAuthorities == null) {
+            throw new IllegalArgumentException(
+                    "--client-cacert: is missing, must be given with --cert-roles and https, because"
+                            + " etcd's API admits every certificate of its authorities, whatever the role");
+        }
+        return files;
+    }
+
+    /** Tries an address before the member starts: one that has joined and then cannot listen would be down for its cluster. */
+    private static void probe(URI url) throws IOException {
+        try (ServerSocket socket = new ServerSocket()) {
+            HostPort address = HostPort.parse(url.getRawAuthority(), LISTEN);
+            socket.bind(new InetSocketAddress(address.host(), address.port()));
+            if (url.getScheme().equals("http") && !socket.getInetAddress().isLoopbackAddress()) {
+                Loggers.STORE.warn(
+                        "{}: whoever reaches {} may read and change all keys; https admits only certificates",
+                        LISTEN,
+                        url);
+            }
+        } catch (IOException e) {
+            throw new IOException(MemberProcess.CANNOT_LISTEN + LISTEN + ": " + url + ": " + e.getMessage(), e);
+        }
+    }
+}

@@ -1,0 +1,26 @@
+package dev.coracle.server.internal.web;
+
+import io.javalin.http.HttpResponseException;
+import org.jspecify.annotations.Nullable;
+
+/** Holds a value that exists only once the member has started. The web server listens before that. */
+public final class AfterStart<T> {
+    private volatile @Nullable T value;
+
+    public void set(T started) {
+        value = started;
+    }
+
+    boolean isSet() {
+        return value != null;
+    }
+
+    /** Returns the value, or refuses the current request with 503. */
+    public T get() {
+        T started = value;
+        if (started == null) {
+            throw new HttpResponseException(503, "this member is still starting; ask again in a moment");
+        }
+        return started;
+    }
+}

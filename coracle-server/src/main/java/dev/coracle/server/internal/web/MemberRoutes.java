@@ -1,0 +1,157 @@
+package dev.coracle.server.internal.web;
+
+import dev.coracle.Member;
+import dev.coracle.Raft;
+import dev.coracle.RaftStatus;
+import dev.coracle.raft.RoleName;
+import io.javalin.config.RoutesConfig;
+import io.javalin.http.Context;
+import io.javalin.http.HttpResponseException;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.StringJoiner;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * The requests about the member and its cluster, as raftify's memstore has them.
+ *
+ * <table>
+ * <caption>Requests</caption>
+ * <tr><th>request</th><th>answer</th></tr>
+ * <tr><td>{@code GET /leader}, {@code GET /leader_id}</td><td>the leader's id</td></tr>
+ * <tr><td>{@code GET /peers}</td><td>the members, as raftify's JSON</td></tr>
+ * <tr><td>{@code GET /debug}</td><td>this member's state, as raftify's JSON</td></tr>
+ * <tr><td>{@code POST /log/{levels}}</td><td>not in raftify: {@code OK}, and what is logged is as {@code CORACLE_LOG=levels}
+ *     says from now on</td></tr>
+ * <tr><td>{@code POST /snapshot}, {@code /leave}, {@code /leave_joint}, {@code /transfer_leader/{id}}, {@code /campaign},
+ *     {@code /demote/{term}/{leader_id}}</td><td>{@code OK}. A demotion makes this member give leadership up if it leads
+ *     in that term; an election decides who leads next, so the id, a voter's or 0, decides nothing</td></tr>
+ * </table>
+ */
+final class MemberRoutes {
+    /** Lists these requests and those of {@link MonitoringRoutes}, for the texts of 404 and 405. */
+    static final String USAGE = "GET /leader, /peers, /debug, /metrics, /health/live, /health/ready;"
+            + " POST /snapshot, /leave, /leave_joint, /campaign, /transfer_leader/{id},"
+            + " /demote/{term}/{leader_id}, /log/{levels}";
+
+    private final PendingRequests pending;
+    private final Consumer<String> logLevels;
+    private final AfterStart<Raft<?, ?, ?>> started = new AfterStart<>();
+
+    MemberRoutes(PendingRequests pending, Consumer<String> logLevels) {
+        this.pending = pending;
+        this.logLevels = logLevels;
+    }
+
+    void addTo(RoutesConfig routes) {
+        HttpText.answerReads(routes, "/leader", this::leader);
+        HttpText.answerReads(routes, "/leader_id", this::leader);
+        HttpText.answerReads(routes, "/peers", context -> HttpText.json(context, peers()));
+        HttpText.answerReads(
+                routes,
+                "/debug",
+                context -> HttpText.json(context, raft().status().toJson()));
+        routes.post("/snapshot", context -> whenDone(context, () -> raft().snapshot()));
+        routes.post("/leave", this::leave);
+        routes.post("/leave_joint", context -> whenDone(context, () -> raft().leaveJoint()));
+        routes.post("/transfer_leader/{id}", this::transferLeader);
+        routes.post("/campaign", this::campaign);
+        routes.post("/demote/{term}/{leader_id}", this::demote);
+        routes.post("/log/{levels}", this::setLogLevels);
+    }
+
+    void serve(Raft<?, ?, ?> raft) {
+        started.set(raft);
+    }
+
+    private void leader(Context context) {
+        Member leader = raft().leader()
+                .orElseThrow(() -> new HttpResponseException(503, "no leader is known; ask again in a moment"));
+        HttpText.plain(context, Long.toUnsignedString(leader.id()));
+    }
+
+    private String peers() {
+        StringJoiner peers = new StringJoiner(",", "{", "}");
+        for (Member member : raft().members()) {
+            String role = member.role().name();
+            peers.add("\"" + Long.toUnsignedString(member.id()) + "\":{\"addr\":\"" + member.address()
+                    + "\",\"initial_role\":\"" + role.charAt(0)
+                    + role.substring(1).toLowerCase(Locale.ROOT)
+                    + "\",\"client_tls_config\":null}");
+        }
+        return peers.toString();
+    }
+
+    private void leave(Context context) {
+        // A query could name another member than this one, which is the one that leaves.
+        if (!Objects.requireNonNullElse(context.queryString(), "").isEmpty()) {
+            UnreadParts.refuseQuery(context, "");
+        }
+        whenDone(context, () -> raft().leave());
+    }
+
+    private void transferLeader(Context context) {
+        long id = HttpText.u64("id", context, 2);
+        requireVoter("id", id);
+        whenDone(context, () -> raft().transferLeadership(id));
+    }
+
+    private void requireVoter(String field, long id) {
+        if (!isVoter(id)) {
+            throw new HttpResponseException(
+                    400, field + ": " + Long.toUnsignedString(id) + " is no voter of this cluster");
+        }
+    }
+
+    private boolean isVoter(long id) {
+        return raft().members().stream().anyMatch(member -> member.id() == id && member.role() != Member.Role.LEARNER);
+    }
+
+    private void campaign(Context context) {
+        if (!isVoter(raft().id())) {
+            throw new HttpResponseException(409, "this member is no voter, only voters can lead");
+        }
+        raft().campaign();
+        // The member answers in order: by now it has asked for votes, or it does not.
+        RaftStatus status = raft().status();
+        if (status.role() == RoleName.FOLLOWER) {
+            String id = Long.toUnsignedString(raft().id());
+            throw new HttpResponseException(
+                    409,
+                    status.leader() == 0
+                            ? "this member does not ask for votes yet: it has just started, or heard from a leader; ask"
+                                    + " again in a moment"
+                            : Long.toUnsignedString(status.leader()) + " leads; POST /transfer_leader/" + id
+                                    + " makes this member lead instead");
+        }
+        HttpText.plain(context, "OK");
+    }
+
+    private void setLogLevels(Context context) {
+        try {
+            logLevels.accept(HttpText.segment("levels", context, 2));
+        } catch (IllegalArgumentException e) {
+            throw new HttpResponseException(400, String.valueOf(e.getMessage()));
+        }
+        HttpText.plain(context, "OK");
+    }
+
+    private void demote(Context context) {
+        long term = HttpText.u64("term", context, 2);
+        long next = HttpText.u64("leader_id", context, 3);
+        if (next != 0) {
+            requireVoter("leader_id", next);
+        }
+        whenDone(context, () -> raft().stepDown(term));
+    }
+
+    private void whenDone(Context context, Supplier<? extends CompletableFuture<?>> request) {
+        pending.answer(context, request, ignored -> HttpText.plain(context, "OK"));
+    }
+
+    private Raft<?, ?, ?> raft() {
+        return started.get();
+    }
+}

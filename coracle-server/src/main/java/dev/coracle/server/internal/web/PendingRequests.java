@@ -1,0 +1,34 @@
+package dev.coracle.server.internal.web;
+
+import io.javalin.http.Context;
+import io.javalin.http.HttpResponseException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** Bounds the requests that wait for the cluster. Beyond the bound, the answer is 503. */
+public final class PendingRequests {
+    private final Semaphore requests;
+
+    public PendingRequests(int maxRequests) {
+        requests = new Semaphore(maxRequests);
+    }
+
+    /** Makes a request, unless too many are under way, and holds no thread until it is done. */
+    public <T> void answer(
+            Context context, Supplier<? extends CompletableFuture<? extends T>> request, Consumer<? super T> onDone) {
+        if (!requests.tryAcquire()) {
+            throw new HttpResponseException(503, "too many requests are under way; ask again in a moment");
+        }
+        CompletableFuture<? extends T> future;
+        try {
+            future = request.get();
+        } catch (RuntimeException | Error e) {
+            requests.release();
+            throw e;
+        }
+        context.future(() ->
+                future.whenComplete((value, failure) -> requests.release()).thenAccept(onDone));
+    }
+}

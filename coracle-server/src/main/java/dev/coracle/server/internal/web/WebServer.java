@@ -1,0 +1,140 @@
+package dev.coracle.server.internal.web;
+
+import dev.coracle.node.transport.HostPort;
+import dev.coracle.node.transport.OpenFiles;
+import dev.coracle.server.internal.base.Loggers;
+import io.javalin.Javalin;
+import io.javalin.config.JavalinConfig;
+import io.javalin.config.RoutesConfig;
+import io.javalin.util.JavalinLogger;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.util.function.Consumer;
+import org.eclipse.jetty.http.UriCompliance;
+import org.eclipse.jetty.server.HttpConfiguration;
+import org.eclipse.jetty.server.NetworkConnectionLimit;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Server;
+import org.eclipse.jetty.server.handler.ErrorHandler;
+import org.eclipse.jetty.server.handler.GracefulHandler;
+import org.eclipse.jetty.util.thread.QueuedThreadPool;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An HTTP server with bounds on its connections, its threads and the length of a URL. Connections beyond the bound wait in the
+ * system's queue.
+ */
+final class WebServer implements AutoCloseable {
+    /** How long a URL and the headers may be, in bytes; a value takes three for each byte that is escaped. */
+    static final int MAX_HEADER_BYTES = 64 << 10;
+
+    private static final int MAX_CONNECTIONS = 1_024;
+    private static final int MAX_THREADS = 16;
+    private static final int IDLE_THREAD_MILLIS = 60_000;
+    private static final long STOP_MILLIS = 5_000;
+
+    private final Javalin javalin;
+
+    static {
+        // It would print what it throws, with a stack trace. What happens in a request is logged by Refusals.
+        JavalinLogger.enabled = false;
+    }
+
+    private WebServer(Javalin javalin) {
+        this.javalin = javalin;
+    }
+
+    /**
+     * Listens at {@code address}, and serves the routes that {@code routes} adds.
+     *
+     * @throws IOException if it cannot listen there
+     */
+    static WebServer start(HostPort address, int maxBodyBytes, Consumer<RoutesConfig> routes) throws IOException {
+        try {
+            Javalin javalin = Javalin.create(config -> {
+                configure(config, maxBodyBytes);
+                routes.accept(config.routes);
+            });
+            return new WebServer(javalin.start(address.host(), address.port()));
+        } catch (RuntimeException e) {
+            // Javalin wraps what the bind threw, more than once, and is stopped already.
+            throw new IOException(address + ": " + root(e).getMessage(), e);
+        }
+    }
+
+    int port() {
+        return javalin.port();
+    }
+
+    /** Stops listening, and waits a little for the requests that are under way. */
+    @Override
+    public void close() {
+        try {
+            javalin.stop();
+        } catch (RuntimeException e) {
+            // No reason to fail: the member is down by now, and whoever still waits learns nothing more.
+            Loggers.WEB.warn("Some requests were cut off: {}", root(e).toString());
+        }
+    }
+
+    private static void configure(JavalinConfig config, int maxBodyBytes) {
+        config.startup.showJavalinBanner = false;
+        config.startup.showOldJavalinVersionWarning = false;
+        config.startup.startupWatcherEnabled = false;
+        config.http.maxRequestSize = (long) maxBodyBytes;
+        config.http.prefer405over404 = true;
+        config.router.ignoreTrailingSlashes = false;
+        config.router.javaLangErrorHandler((response, error) -> {
+            response.setStatus(500);
+            Loggers.WEB.error("A request failed", error);
+        });
+        // Its queue is bounded by the number of connections: each has at most one job in it.
+        QueuedThreadPool threads = new QueuedThreadPool(MAX_THREADS, MAX_THREADS / 4, IDLE_THREAD_MILLIS);
+        threads.setName("web");
+        config.jetty.threadPool = threads;
+        config.jetty.modifyHttpConfiguration(WebServer::configureHttp);
+        config.jetty.modifyServer(WebServer::configureServer);
+    }
+
+    private static void configureHttp(HttpConfiguration http) {
+        http.setRequestHeaderSize(MAX_HEADER_BYTES);
+        http.setSendServerVersion(false);
+        // Any text is a value, "..", "%2F" and ";" too. What Jetty guards against is confusion about which file or
+        // which context is meant: there are none here, and routes are matched on the path as it was sent.
+        http.setUriCompliance(UriCompliance.UNSAFE);
+    }
+
+    private static void configureServer(Server server) {
+        // The members' port takes up to half of the file descriptors, and the log needs some.
+        int maxConnections = Math.min(MAX_CONNECTIONS, OpenFiles.free() / 4);
+        server.addBean(new NetworkConnectionLimit(maxConnections, server));
+        ErrorHandler errors = new BadMessages();
+        errors.setShowStacks(false);
+        errors.setShowCauses(false);
+        errors.setDefaultResponseMimeType("text/plain");
+        server.setErrorHandler(errors);
+        server.insertHandler(new GracefulHandler());
+        server.setStopTimeout(STOP_MILLIS);
+    }
+
+    /** Answers a malformed message, which Jetty refuses before it reaches a route, with one line of text. */
+    private static final class BadMessages extends ErrorHandler {
+        @Override
+        protected void writeErrorPlain(
+                Request request, PrintWriter out, int code, @Nullable String message, @Nullable Throwable cause) {
+            boolean tooLong = code == 414 || code == 431;
+            out.print(
+                    tooLong
+                            ? "the URL and the headers must have at most " + MAX_HEADER_BYTES + " bytes"
+                            : "malformed request: " + message);
+        }
+    }
+
+    private static Throwable root(Throwable failure) {
+        Throwable root = failure;
+        while (root.getCause() != null) {
+            root = root.getCause();
+        }
+        return root;
+    }
+}

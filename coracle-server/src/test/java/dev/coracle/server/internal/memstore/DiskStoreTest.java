@@ -1,0 +1,43 @@
+package dev.coracle.server.internal.memstore;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class DiskStoreTest {
+    @Test
+    void itBehavesAsTheMapOnTheHeap(@TempDir Path directory) throws Exception {
+        HashStore heap = new HashStore();
+        heap.apply(new Insert(Long.MIN_VALUE, "from the heap"));
+        ByteArrayOutputStream snapshot = new ByteArrayOutputStream();
+        heap.snapshot().writeTo(snapshot);
+        DiskStore disk = new DiskStore();
+        disk.open(directory);
+        try {
+            disk.restore(new ByteArrayInputStream(snapshot.toByteArray()));
+            SplittableRandom random = new SplittableRandom(1);
+            String[] values = {null, "", "ä€", "text"};
+            String[] conditions = {null, Change.ABSENT, Change.PRESENT, Change.tag("text")};
+            for (int i = 0; i < 300; i++) {
+                long key = random.nextLong(-5, 5);
+                Change change = new Change(key, values[random.nextInt(4)], conditions[random.nextInt(4)]);
+                assertThat(disk.apply(change)).isEqualTo(heap.apply(change));
+                assertThat(disk.get(key)).isEqualTo(heap.get(key));
+                for (Long after : Arrays.asList(null, key)) {
+                    assertThat(disk.after(after, 3, 5)).isEqualTo(heap.after(after, 3, 5));
+                }
+            }
+            assertThat(MapDigest.of(disk.snapshot()))
+                    .isEqualTo(new MapDigest(
+                            heap.pin().size(), MapDigest.of(heap.snapshot()).sha256()));
+        } finally {
+            disk.close();
+        }
+    }
+}

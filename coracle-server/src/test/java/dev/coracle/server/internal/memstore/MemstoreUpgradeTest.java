@@ -1,0 +1,277 @@
+package dev.coracle.server.internal.memstore;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.coracle.Codec;
+import dev.coracle.MemberReport;
+import dev.coracle.Raft;
+import dev.coracle.RaftBuilder;
+import dev.coracle.RaftException;
+import dev.coracle.codec.Bincode;
+import dev.coracle.codec.CodecException;
+import dev.coracle.server.internal.settings.RaftifyConfig;
+import dev.coracle.server.testing.Await;
+import dev.coracle.server.testing.Ports;
+import dev.coracle.server.testing.Released;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import picocli.CommandLine;
+
+/** Upgrades three members of each release, the leader first, while values are inserted and deleted. */
+@Tag("long")
+@Timeout(180)
+class MemstoreUpgradeTest {
+    private static final String WITHOUT_DELETIONS = "7b47f5f";
+    private static final String ANSWER = "answer: ";
+    private static final int SEGMENT_BYTES = 4 << 20;
+    private static final Change DELETE = new Change(0, null, null);
+
+    /**
+     * Runs memstore's state machine on released jars, which do not include the examples. Each line of input, a directory and an
+     * address, starts or stops a member.
+     */
+    public static final class OldMembers {
+        private OldMembers() {}
+
+        /** The arguments are the release and the founder's address. */
+        public static void main(String[] arguments) throws Exception {
+            boolean deletes = !arguments[0].equals(WITHOUT_DELETIONS);
+            Map<String, Raft<MapCommand, Boolean, HashStore>> running = new HashMap<>();
+            BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+            for (String line = input.readLine(); line != null; line = input.readLine()) {
+                String[] member = line.split("\t", -1);
+                try (Raft<MapCommand, Boolean, HashStore> raft = running.remove(line)) {
+                    if (raft == null) {
+                        var builder = Raft.builder(
+                                        new HashStore(),
+                                        deletes ? MapCommand.CODEC : new InsertsOnly(),
+                                        deletes ? MapCommand.RESULT : new NoResult())
+                                .dataDirectory(Path.of(member[0]))
+                                .raftAddress(member[1])
+                                .segmentBytes(SEGMENT_BYTES)
+                                .requestTimeout(Duration.ofSeconds(30));
+                        running.put(
+                                line, (member[1].equals(arguments[1]) ? builder : builder.join(arguments[1])).start());
+                    } else {
+                        // Fails if the member has stopped, or cannot apply the log.
+                        raft.read(HashStore::pin).join();
+                    }
+                } catch (Exception e) {
+                    System.out.println(ANSWER + e);
+                    continue;
+                }
+                System.out.println(ANSWER + "done");
+            }
+            System.exit(0);
+        }
+    }
+
+    /** The commands of the first release, whose members propose nothing here. */
+    private static final class InsertsOnly implements Codec<MapCommand> {
+        @Override
+        public byte[] encode(MapCommand command) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public MapCommand decode(byte[] bytes) {
+            Bincode.Reader in = new Bincode.Reader(bytes);
+            try {
+                in.variant(1, "command");
+                return new Insert(in.u64("key"), in.string("value"));
+            } catch (CodecException e) {
+                throw new IllegalArgumentException(e);
+            }
+        }
+    }
+
+    private static final class NoResult implements Codec<Boolean> {
+        @Override
+        public byte[] encode(Boolean result) {
+            return new byte[0];
+        }
+
+        @Override
+        public Boolean decode(byte[] bytes) {
+            return true;
+        }
+    }
+
+    @TempDir
+    Path folder;
+
+    private final Map<Integer, Raft<MapCommand, Boolean, HashStore>> upgraded = new ConcurrentHashMap<>();
+
+    /** Whether a key must have a value, by its acknowledged commands. */
+    private final Map<Long, Boolean> expected = new ConcurrentHashMap<>();
+
+    private volatile boolean over;
+    private List<String> addresses;
+    private Process old;
+
+    @AfterEach
+    void end() throws InterruptedException {
+        over = true;
+        upgraded.values().forEach(Raft::close);
+        old.destroyForcibly().waitFor();
+    }
+
+    @ParameterizedTest(allowZeroInvocations = true)
+    @MethodSource("dev.coracle.server.testing.Released#versions")
+    void noMemberStops(Path version) throws Exception {
+        boolean deletes = !version.endsWith(WITHOUT_DELETIONS);
+        addresses = Ports.addresses(3);
+        old = Released.start(version, OldMembers.class, version.getFileName().toString(), addresses.get(0));
+        for (int id = 1; id <= 3; id++) {
+            assertThat(toggleOld(id)).isEqualTo("done");
+        }
+        CompletableFuture<Void> load = CompletableFuture.runAsync(this::load, task -> new Thread(task).start());
+
+        upgrade(1);
+        checkDeletion(1, deletes);
+        List<MemberReport> reports = upgraded.get(1).reports().join();
+        assertThat(reports.get(2).isOld()).isEqualTo(!deletes);
+        assertThat(MemberReport.problems(reports)).noneMatch(problem -> problem.contains("does not answer"));
+        Await.until("the upgraded member leads", () -> succeeds(upgraded.get(1).transferLeadership(1)));
+        checkDeletion(1, deletes);
+        upgrade(2);
+        checkDeletion(2, deletes);
+
+        // The leader restarts while the last old member is down.
+        assertThat(toggleOld(3)).isEqualTo("done");
+        upgraded.remove(1).close();
+        start(1);
+        checkDeletion(1, deletes);
+        start(3);
+        checkDeletion(1, true);
+        Await.until("the load deletes", () -> expected.containsValue(false));
+
+        over = true;
+        load.join();
+        for (var member : upgraded.values()) {
+            TextMap map = member.read(HashStore::pin).join();
+            expected.forEach((key, present) ->
+                    assertThat(map.get(key) != null).as("key %d", key).isEqualTo(present));
+        }
+    }
+
+    @ParameterizedTest(allowZeroInvocations = true)
+    @MethodSource("dev.coracle.server.testing.Released#versions")
+    void aRequiredVersionKeepsReleasedMembersOut(Path version) throws Exception {
+        addresses = Ports.addresses(3);
+        old = Released.start(version, OldMembers.class, version.getFileName().toString(), addresses.get(0));
+        assertThat(toggleOld(1)).isEqualTo("done");
+        var second = versioned(2).join(addresses.get(0)).start();
+        upgraded.put(2, second);
+        boolean hasLevels = Released.hasLevels(version);
+        assertRefused(second, hasLevels ? "node 1 has application version 0" : "the leader, node 1");
+        Await.until("the new member leads", () -> succeeds(second.transferLeadership(2)));
+        assertRefused(second, hasLevels ? "node 1 has application version 0" : "node 1 has Coracle level");
+
+        assertThat(toggleOld(1)).isEqualTo("done");
+        versioned(1).start().close();
+        assertThat(toggleOld(1)).as("the way back is open").isEqualTo("done");
+        assertThat(toggleOld(1)).isEqualTo("done");
+        upgraded.put(1, versioned(1).start());
+        checkDeletion(2, true);
+
+        assertThat(toggleOld(3)).contains("the cluster requires application version 1");
+        upgraded.remove(1).close();
+        assertThat(toggleOld(1)).contains(hasLevels ? "is too old for" : "has format 2");
+    }
+
+    private String toggleOld(int id) throws IOException {
+        old.outputWriter()
+                .append(folder.resolve("m" + id) + "\t" + addresses.get(id - 1) + "\n")
+                .flush();
+        return old.inputReader()
+                .lines()
+                .filter(line -> line.startsWith(ANSWER))
+                .findFirst()
+                .orElseThrow()
+                .substring(ANSWER.length());
+    }
+
+    private RaftBuilder<MapCommand, Boolean, HashStore> builder(int id) throws Exception {
+        return CommandLine.populateCommand(
+                        new MapOptions(),
+                        "--raft-addr=" + addresses.get(id - 1),
+                        "--data-dir=" + folder.resolve("m" + id))
+                .builder(new HashStore(), RaftifyConfig.DEFAULT)
+                .segmentBytes(SEGMENT_BYTES);
+    }
+
+    private RaftBuilder<MapCommand, Boolean, HashStore> versioned(int id) throws Exception {
+        return builder(id).applicationVersion(1).commandVersion(command -> 1);
+    }
+
+    private void upgrade(int id) throws Exception {
+        assertThat(toggleOld(id)).isEqualTo("done");
+        start(id);
+    }
+
+    private void start(int id) throws Exception {
+        upgraded.put(id, builder(id).start());
+        int before = expected.size();
+        Await.until("the load goes on", () -> expected.size() > before + 10);
+    }
+
+    private void checkDeletion(int id, boolean accepted) throws Exception {
+        if (accepted) {
+            Await.until(
+                    "a deletion is accepted", () -> succeeds(upgraded.get(id).propose(DELETE)));
+        } else {
+            assertRefused(upgraded.get(id), "node 3 has Coracle level 1");
+        }
+    }
+
+    private static void assertRefused(Raft<MapCommand, Boolean, HashStore> member, String reason) {
+        assertThatThrownBy(member.propose(DELETE)::join)
+                .cause()
+                .hasMessageContaining(reason)
+                .isInstanceOfSatisfying(
+                        RaftException.class, e -> assertThat(e.certainty()).isEqualTo(RaftException.Certainty.RETRY));
+    }
+
+    private void load() {
+        for (long key = 1; !over; key++) {
+            LockSupport.parkNanos(5_000_000); // Only limits the rate.
+            var member = upgraded.get((int) (key % 3) + 1);
+            if (member != null && succeeds(member.propose(new Insert(key, "value")))) {
+                try {
+                    expected.put(
+                            key,
+                            key % 2 == 0
+                                    || !member.propose(new Change(key, null, null))
+                                            .join());
+                } catch (CompletionException e) {
+                    if (RaftException.of(e).certainty() != RaftException.Certainty.UNKNOWN) {
+                        expected.put(key, true);
+                    }
+                }
+            }
+        }
+    }
+
+    private static boolean succeeds(CompletableFuture<?> request) {
+        return request.handle((result, error) -> error == null).join();
+    }
+}

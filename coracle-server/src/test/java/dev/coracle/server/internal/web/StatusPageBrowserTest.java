@@ -1,0 +1,137 @@
+package dev.coracle.server.internal.web;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.sun.net.httpserver.HttpServer;
+import dev.coracle.Raft;
+import dev.coracle.server.MemstoreMain;
+import dev.coracle.server.internal.memstore.HashStore;
+import dev.coracle.server.internal.memstore.MapCommand;
+import dev.coracle.server.testing.Jvm;
+import dev.coracle.server.testing.Ports;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The status page in a browser, at a plain HTTP host name, to which browsers send no {@code Sec-Fetch-Site}. */
+@Tag("long")
+@Timeout(300)
+class StatusPageBrowserTest {
+    private static final String CLUSTER = "<b>orders</b>";
+    private static final String HEALTHY = "Healthy, survives one failure";
+
+    @TempDir
+    private Path folder;
+
+    private final Deque<AutoCloseable> opened = new ArrayDeque<>();
+    private List<String> addresses;
+    private Browser browser;
+
+    @AfterEach
+    void closeAll() throws Exception {
+        for (AutoCloseable each : opened) {
+            each.close();
+        }
+    }
+
+    @Test
+    void thePageFollowsFailuresAndRefusesOtherSites() throws Exception {
+        assumeTrue(Browser.isInstalled(), "needs chromium and chromedriver");
+        browser = new Browser(folder);
+        opened.push(browser);
+        addresses = Ports.addresses(4);
+        Process first = startFirst();
+        Raft<?, ?, ?> second = join(2);
+        Raft<?, ?, ?> third = join(3);
+        String page = "http://" + addresses.get(0).replace("127.0.0.1", "cluster.test");
+
+        submitFromAnotherSite(page + "/cluster/3/remove");
+        browser.awaitText("body", "Origin \"http://other.test");
+        assertThat(second.members()).hasSize(3);
+
+        browser.open(page);
+        browser.awaitText("#headline", HEALTHY);
+        assertThat(browser.text("#cluster")).isEqualTo(CLUSTER);
+        browser.click(".member [name=snapshot]");
+        browser.confirm();
+        browser.awaitText(".member output", "Snapshot: done");
+
+        browser.run("getSelection().selectAllChildren(document.querySelector('.address'))");
+        third.close();
+        browser.awaitText("#headline", "Degraded, survives no failure");
+        browser.awaitText(".member[data-key='3'][data-severity=critical]", "No answer");
+        browser.awaitText("#events", "node 3 stopped answering");
+        join(3);
+        browser.awaitText("#events", "node 3 is back");
+        browser.awaitText("#headline", HEALTHY);
+        assertThat(browser.run("return getSelection().toString()")).isEqualTo(addresses.get(1));
+
+        signal("STOP", first);
+        browser.awaitText("#headline", "No status from node 1");
+        assertThat(browser.text("#members")).contains("Unknown").doesNotContain("Healthy", "leads");
+        signal("CONT", first);
+        browser.awaitText("#headline", HEALTHY);
+    }
+
+    /** Node 1 serves the page. It has a process of its own, so that it can be frozen. */
+    private Process startFirst() throws Exception {
+        List<String> command = Jvm.command(MemstoreMain.class);
+        command.addAll(List.of("--web-server", addresses.get(0), "--raft-addr", addresses.get(1)));
+        command.addAll(List.of(
+                "--cluster-name", CLUSTER, "--data-dir", folder.resolve("1").toString()));
+        Process process = new ProcessBuilder(command)
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start();
+        opened.push(() -> process.destroyForcibly().waitFor());
+        assertThat(process.inputReader()
+                        .lines()
+                        .filter(line -> line.startsWith("memstore ready"))
+                        .findFirst())
+                .isPresent();
+        return process;
+    }
+
+    private Raft<?, ?, ?> join(int id) throws Exception {
+        Raft<?, ?, ?> member = Raft.builder(new HashStore(), MapCommand.CODEC, MapCommand.RESULT)
+                .clusterName(CLUSTER)
+                .raftAddress(addresses.get(id))
+                .dataDirectory(folder.resolve(String.valueOf(id)))
+                .join(addresses.get(1))
+                .start();
+        opened.push(member);
+        return member;
+    }
+
+    private void submitFromAnotherSite(String action) throws Exception {
+        byte[] form = ("<form method=post action='" + action + "'><button>Go</button></form>")
+                .getBytes(StandardCharsets.UTF_8);
+        HttpServer site = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+        site.createContext("/", exchange -> {
+            try (exchange) {
+                exchange.getResponseHeaders().set("Content-Type", "text/html");
+                exchange.sendResponseHeaders(200, form.length);
+                exchange.getResponseBody().write(form);
+            }
+        });
+        site.start();
+        opened.push(() -> site.stop(0));
+        browser.open("http://other.test:" + site.getAddress().getPort());
+        browser.click("button");
+    }
+
+    private static void signal(String name, Process process) throws Exception {
+        assertThat(new ProcessBuilder("sh", "-c", "kill -" + name + " " + process.pid())
+                        .start()
+                        .waitFor())
+                .isZero();
+    }
+}

@@ -1,0 +1,86 @@
+package dev.coracle.server.testing;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The released versions in {@code shared/released}: a folder each, with directories that its members wrote. */
+public final class Released {
+    private Released() {}
+
+    /** The folders of all versions; none, with a line that says so, where the folder shared is missing. */
+    public static List<Path> versions() throws IOException {
+        Path released = Path.of(System.getProperty("coracle.shared", "."), "released");
+        if (!Files.isDirectory(released)) {
+            System.out.println("skipped: released versions are not in " + released + " (property coracle.shared)");
+            return List.of();
+        }
+        try (Stream<Path> entries = Files.list(released)) {
+            return entries.filter(Files::isDirectory).sorted().toList();
+        }
+    }
+
+    /** Whether the members of a version state their level and compare their states. The first two releases do neither. */
+    public static boolean hasLevels(Path version) {
+        return !version.endsWith("7b47f5f") && !version.endsWith("50d68251");
+    }
+
+    /** Unpacks the directories {@code name} of a version to a folder and returns the text of what they must contain. */
+    public static Map<String, String> unpack(Path version, String name, Path folder) throws Exception {
+        String archive = version.resolve(name + ".tar.gz").toString();
+        Process tar = new ProcessBuilder("tar", "-xzf", archive, "-C", folder.toString())
+                .inheritIO()
+                .start();
+        if (tar.waitFor() != 0) {
+            throw new IOException("tar cannot unpack " + archive);
+        }
+        return contents(version, name);
+    }
+
+    /** Whether a version left a file such as {@code native.backup}, and so has the feature that writes it. */
+    public static boolean has(Path version, String file) {
+        return Files.exists(version.resolve(file));
+    }
+
+    /** The versions that left a file. */
+    public static List<Path> versionsWith(String file) throws IOException {
+        return versions().stream().filter(version -> has(version, file)).toList();
+    }
+
+    /** What the cluster {@code name} of a version must contain. */
+    public static Map<String, String> contents(Path version, String name) throws IOException {
+        Map<String, String> contents = new LinkedHashMap<>();
+        for (String line : Files.readAllLines(version.resolve(name + ".txt"))) {
+            if (!line.startsWith("#")) {
+                String[] parts = line.split(" = ", 2);
+                boolean quoted = parts[1].startsWith("\"");
+                contents.put(parts[0], quoted ? new ObjectMapper().readValue(parts[1], String.class) : parts[1]);
+            }
+        }
+        return contents;
+    }
+
+    /** Runs a class of the tests in a process of its own, on the jars of a version. */
+    public static Process start(Path version, Class<?> main, String... arguments) throws IOException {
+        String classPath;
+        try (Stream<Path> jars = Files.list(version)) {
+            // The released classes come first and hide those of today; behind them are the libraries.
+            classPath = Stream.concat(
+                            jars.map(Path::toString).filter(name -> name.endsWith(".jar")),
+                            Stream.of(System.getProperty("java.class.path")))
+                    .collect(Collectors.joining(File.pathSeparator));
+        }
+        List<String> command = Jvm.command(classPath, main);
+        command.addAll(List.of(arguments));
+        return new ProcessBuilder(command)
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start();
+    }
+}
