@@ -1,100 +1,100 @@
 package dev.coracle.testkit;
 
-/** What a simulation does to a cluster. */
+/** The kinds of faults and other disturbances that a {@link Simulation} injects into a cluster. */
 public enum Fault {
-    /** A host loses its power, and of what its disk was not told to keep, chance takes what it wants. */
+    /** A host loses power. A random part of the writes that its disk has not synced is lost. */
     POWER,
     /** A host loses its power in the middle of an operation on its disk. */
     POWER_IN_WRITE,
     /** All hosts lose their power at once. */
     POWER_OF_ALL,
-    /** A process is ended by a signal. */
+    /** A process is killed, as by a signal. Its host keeps running, so unsynced writes survive. */
     KILL,
-    /** A process is ended several times soon after it has begun to serve; then it hears again what it was sent before. */
+    /** A process is killed several times, each time soon after its start. Then it receives old messages again. */
     CRASH_LOOP,
-    /** A member is closed as its application would. */
+    /** A member is closed in an orderly way, by {@code Raft.close}. */
     CLOSE,
-    /** One member after the other is closed and started again. */
+    /** The members are closed and restarted one after the other. */
     ROLLING_RESTART,
-    /** A process stands still, for up to several election timeouts. */
+    /** A process is paused for up to several election timeouts. */
     PAUSE,
     /** A host is cut off from all others. */
     ISOLATE,
-    /** A host hears nothing of the others, which hear it. */
+    /** A host receives no messages from the other hosts, but they still receive its messages. */
     DEAF,
-    /** A leader hears nothing while it is asked for something, until the others have gone on so far that it needs a snapshot. */
+    /** A leader gets requests but receives no messages, until the others are so far ahead that it needs a snapshot. */
     LEAVE_BEHIND,
-    /** The hosts are cut into two parts. */
+    /** The network splits into two groups of hosts that cannot reach each other. */
     PARTITION,
-    /** The hosts are cut into two parts, but for one that reaches both. */
+    /** The network splits into two groups of hosts, except for one host that reaches both groups. */
     BRIDGE,
-    /** One direction between two hosts is cut. */
+    /** The link between two hosts is cut in one direction. */
     ONE_WAY,
-    /** A link breaks and mends several times. */
+    /** The link between two hosts is cut and repaired several times. */
     FLAP,
-    /** All connections between two hosts are reset, and what was on its way is lost. */
+    /** All connections between two hosts are reset, and the messages in flight are lost. */
     RESET,
     /** All connections of a host are reset every few milliseconds, for a while. */
     RESETS,
-    /** One direction between two hosts is much slower than all others. */
+    /** One direction of the link between two hosts becomes much slower than all other links. */
     SLOW_LINK,
-    /** Frames are late, and out of order, for a while. */
+    /** For a while, network frames arrive late and out of order. */
     SLOW_NETWORK,
-    /** Frames are lost, doubled, repeated from earlier, or damaged, for a while. */
+    /** For a while, network frames are lost, duplicated, replayed or damaged. */
     BAD_NETWORK,
-    /** A host hears again what it was sent, before its restart too. */
+    /** A host receives recent messages a second time, including those from before its restart. */
     REPLAY,
-    /** A clock runs too fast or too slow, or jumps ahead. */
+    /** A host's clock runs too fast or too slow, or jumps ahead. */
     CLOCK,
-    /** Writes take long now and then. */
+    /** For a while, some writes to a host's disk take a long time. */
     SLOW_DISK,
-    /** The disk does not come back from a write, for up to several election timeouts. */
+    /** Writes to a host's disk hang for up to several election timeouts. */
     HANGING_DISK,
-    /** The disk is full for a while. */
+    /** A host's disk is full for a while. */
     FULL_DISK,
-    /** A sync fails, and the system forgets what it should have written. */
+    /** A sync fails, and the operating system discards the data that it should have written. */
     SYNC_ERROR,
-    /** A write fails, perhaps after some of its bytes. */
+    /** A write to a disk fails, possibly after some of its bytes were written. */
     WRITE_ERROR,
-    /** A bit of a log that was closed, or of one of its segments but the last, is found flipped. */
+    /** A bit flips in a cleanly closed log, or in a segment of the log other than the last. */
     ROTTEN_LOG,
-    /** A bit behind the end of a log, where nothing is written yet, is found flipped. */
+    /** A bit flips in the unused space after the end of a log. */
     ROTTEN_TAIL,
-    /** A bit of the newest snapshot is found flipped. */
+    /** A bit flips in a member's newest snapshot. */
     ROTTEN_SNAPSHOT,
-    /** Applying is slow for a while. */
+    /** A member's state machine applies commands slowly for a while. */
     SLOW_MACHINE,
-    /** Writing snapshots is slow for a while. */
+    /** A member writes snapshots slowly for a while. */
     SLOW_SNAPSHOTS,
-    /** Many requests come at once. */
+    /** Many requests arrive at one member at once. */
     OVERLOAD,
-    /** A member comes back with an empty disk, and has to join as another one. */
+    /** A member restarts with an empty disk, and has to join again under a new id. */
     EMPTY_DISK,
-    /** A member comes back with an empty disk and another address, as a container without a volume. */
+    /** A member restarts with an empty disk and a new address, like a container without a volume. */
     EMPTY_CONTAINER,
-    /** A host gets another address. */
+    /** A host loses power and comes back at a new address. */
     MOVE,
-    /** All hosts lose their power at once, and get other addresses. */
+    /** All hosts lose power at once and come back at new addresses. */
     MOVE_ALL,
-    /** A host joins, or two at once. */
+    /** One or two new members join the cluster. */
     JOIN,
-    /** A host joins, and its process ends before that is done. */
+    /** A new member starts to join, and its process is killed soon afterwards. */
     JOINER_GIVES_UP,
-    /** A member leaves, whoever else is there. */
+    /** A member asks to leave the cluster, whatever state the other members are in. */
     LEAVE,
-    /** A member is removed by another one, whoever else is there. */
+    /** A member or an operator asks to remove a member, whatever state the other members are in. */
     REMOVE,
-    /** The member that leads is removed. */
+    /** The leader is removed from the cluster. */
     REMOVE_LEADER,
     /** A voter becomes a learner. */
     DEMOTE,
     /** A learner becomes a voter. */
     PROMOTE,
-    /** Two voters change at once, and the configuration between is left late, or by whoever leads then. */
+    /** Two voters are demoted at once. The joint configuration is left only later, possibly by another leader. */
     JOINT,
     /** Leadership is handed to another member. */
     TRANSFER,
-    /** Leadership is handed to another member, and the old leader hears nothing more for a while. */
+    /** Leadership is handed to another member, and the old leader then receives no messages for a while. */
     TRANSFER_UNHEARD,
     /** The leader steps down. */
     STEP_DOWN,
@@ -102,48 +102,57 @@ public enum Fault {
     FORGET_LEADER,
     /** A member takes a snapshot. */
     SNAPSHOT,
-    /** A host joins while a member writes a snapshot, slowly. */
+    /** A new member joins while an existing member is slowly writing a snapshot. */
     JOIN_AMID_SNAPSHOT,
     /** Queries, checks, codecs, snapshots and listeners of one member throw exceptions and errors, for a while. */
     APPLICATION_THROWS,
-    /** The state machine of one member does not return, for a while. */
+    /** The state machine of one member hangs for a while. */
     HANGING_MACHINE,
-    /** A member moves, and another cluster of the same name, and perhaps of another kind, takes its address. */
+    /** A member moves, and its old address goes to another cluster that has the same name and possibly another kind. */
     SECOND_CLUSTER,
-    /** The first member loses its disk, and a supervisor starts it as a founder again and again. */
+    /** The first member loses its disk, and a supervisor keeps restarting it as the founder of a cluster. */
     EMPTY_FOUNDER,
     /** An operator promotes a learner that cannot store entries. */
     WRONG_PROMOTION,
-    /** A minority of the voters cannot store entries, and an operator removes or demotes another one. */
+    /** While a minority of the voters cannot store entries, an operator removes or demotes a healthy voter. */
     WRONG_REMOVAL,
-    /** A member misses changes of the members, and loses its power in the append by which it catches up. */
+    /** A member misses some membership changes, and then loses power while it appends the entries that it missed. */
     TORN_APPEND,
-    /** A member is told to campaign. */
+    /** A member is told to start an election. */
     CAMPAIGN,
-    /** A command throws in the state machine of every member, and the operator restarts them to skip it. */
+    /** A command throws in the state machine of every member, and the operator restarts the members to skip it. */
     THROWING_COMMAND,
-    /** Members are upgraded one by one while clients send new commands; one is rolled back, or an older one joins. */
+    /**
+     * Members are upgraded one by one while clients send new commands. One member is rolled back, or an older one
+     * joins.
+     */
     MIXED_VERSIONS,
-    /** A firewall resets the connections to a living leader and refuses new ones, for some hosts or all. */
+    /** A firewall resets the connections of some or all hosts to a running leader, and refuses new connections. */
     REFUSALS,
-    /** The next checkpoints of a machine throw, some half done. This fault and those below need {@link Simulation#ofRegistersOnDisk}. */
+    /**
+     * The next checkpoints of a state machine throw, some of them when they are half written. This fault and the
+     * following ones need {@link Simulation#ofRegistersOnDisk}.
+     */
     FAILED_CHECKPOINT,
     /** A host loses its power while it takes or receives a checkpoint. */
     POWER_IN_CHECKPOINT,
-    /** A host loses its power soon after it was to take or receive a checkpoint. */
+    /** A host loses power soon after it has begun to take or receive a checkpoint. */
     POWER_AFTER_CHECKPOINT,
     /** A disk becomes full while its host takes or receives a checkpoint. */
     FULL_IN_CHECKPOINT,
-    /** A bit of a checkpoint's file is found flipped. */
+    /** A bit flips in a file of a checkpoint. */
     ROTTEN_CHECKPOINT,
-    /** A checkpoint's file is gone. */
+    /** A file of a checkpoint disappears. */
     LOST_CHECKPOINT_FILE,
-    /** A member starts on a file system that has no hard links for a while. */
+    /** A member restarts on a file system that does not support hard links for a while. */
     NO_HARD_LINKS,
-    /** In a cluster that moves from the heap to the disk, a member is rolled back for a while. */
+    /** While a cluster migrates its state from the heap to the disk, one member goes back to the heap for a while. */
     BACK_TO_HEAP,
     /** Reading one file of the leader's checkpoint fails for a while. */
     UNREADABLE_CHECKPOINT,
-    /** The leader changes during a slow transfer, to a host that from now on has room for just two copies of the state. */
+    /**
+     * The leader changes during a slow transfer of a checkpoint. From then on, the receiver has disk space for only two
+     * copies of the state.
+     */
     NEW_LEADER_IN_TRANSFER
 }

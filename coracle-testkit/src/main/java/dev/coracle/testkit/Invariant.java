@@ -1,85 +1,130 @@
 package dev.coracle.testkit;
 
-/** What must hold in every simulated world, whatever is done to it. */
+/** The properties that must hold in every simulated run, whichever faults it has. */
 public enum Invariant {
-    /** A term has one leader at most (§5.2). */
+    /** Each term has at most one leader (§5.2). */
     ELECTION_SAFETY,
-    /** A member votes for one candidate in a term, and remembers its terms, through every restart (§5.2). */
+    /** A member votes for at most one candidate in a term, and remembers its term and vote across restarts (§5.2). */
     ONE_VOTE_A_TERM,
-    /** An id belongs to one data directory for ever: no other one runs under it. */
+    /** A member id belongs to one data directory for ever. No other directory runs under that id. */
     ONE_DIRECTORY_AN_ID,
-    /** What a member says of its own log or vote, its disk would still say after a power cut. */
+    /**
+     * A member acknowledges an entry or casts a vote only when its disk would keep that entry or vote through a power
+     * cut.
+     */
     DURABLE_BEFORE_SAID,
-    /** What anybody takes for committed, the disks of a majority would still hold after a power cut. */
+    /** An entry counts as committed only when the disks of a majority would keep it through a power cut. */
     DURABLE_BEFORE_COMMITTED,
-    /** Entries of one index and term are the same everywhere, and follow entries of the same term (§5.3). */
+    /** Entries with the same index and term are identical on all members, and so are the terms before them (§5.3). */
     LOG_MATCHING,
     /** A leader has every committed entry (§5.4). */
     LEADER_COMPLETENESS,
-    /** A member that starts again has all that was durable. */
+    /** A member that restarts still has every entry, term and vote that was durable before. */
     NOTHING_FORGOTTEN,
-    /** A member's term, commit index and applied index never go back, and after a restart are not below its disk's. */
+    /**
+     * A member's term, commit index and applied index never decrease. After a restart, term and commit index are at
+     * least those that its disk held.
+     */
     NEVER_BACK,
     /** The n-th command is the same, and has the same result, wherever it is applied (§5.4.3). */
     STATE_MACHINE_SAFETY,
-    /** After n commands, every member writes the same snapshot, whether it applied them or was sent one. */
+    /**
+     * After n commands every member writes the same snapshot, whether it applied the commands or received a snapshot.
+     */
     SNAPSHOTS_ALIKE,
-    /** What waits anywhere is bounded. */
+    /** Queues, pending requests and outstanding writes stay below fixed limits. */
     BOUNDED,
-    /** No member works for ever while no time passes. */
+    /** No member keeps working for ever without letting simulated time pass. */
     TIME_PASSES,
     /** Every request ends by its deadline. */
     EVERY_REQUEST_ENDS,
     /** No member finds one of its own invariants broken. */
     OWN_INVARIANTS,
-    /** A member on a copy of a directory stops, as long as others run that know what the original did since. */
+    /**
+     * A member that runs on a copy of a data directory stops, provided that a running member knows what the original
+     * did after the copy was made.
+     */
     COPIES_REFUSED,
-    /** No member refuses a disk that nothing has damaged. */
+    /** No member rejects its files as damaged unless a fault has damaged them. */
     SOUND_DISK_ACCEPTED,
-    /** When all faults have ended the cluster becomes whole, and answers, in a stated time. */
+    /** After all faults have ended, all members run, catch up and answer requests within {@link Simulation#CALM}. */
     RECOVERY,
-    /** What clients saw is linearizable, and of a stale read what it promises. */
+    /** The history of the clients' operations is linearizable, and stale reads keep their weaker promise. */
     LINEARIZABILITY,
-    /** The simulation itself went wrong. */
+    /** The simulation itself runs without an unexpected exception. */
     SIMULATION,
-    /** An acknowledged command is applied exactly once, and one that is reported as certainly not done never is. */
+    /**
+     * An acknowledged command is applied exactly once. A command that is reported as certainly not done is never
+     * applied.
+     */
     CERTAINTY,
-    /** A backup, and a snapshot that was asked for, hold every command that was acknowledged before the call. */
+    /** A backup or a requested snapshot contains every command that was acknowledged before the call. */
     BACKUP_COMPLETE,
-    /** After a restart, at most one configuration change in a member's log lies behind its commit index. */
+    /** After a restart, a member's log has at most one configuration change after its commit index. */
     ONE_PENDING_CHANGE,
-    /** Voters change only if each promoted member and a majority of the new voters have stored what was committed before. */
+    /**
+     * The voters change only if each promoted member, and a majority of the new voters, have stored the entries that
+     * were committed before.
+     */
     NEW_VOTERS_STORE,
-    /** No request is served by another cluster, and an emptied founder stays stopped once its first cluster has called. */
+    /**
+     * No request is served by the wrong cluster. A founder that has lost its disk stays stopped once a member of its
+     * original cluster has contacted it.
+     */
     CLUSTERS_APART,
-    /** While a majority is healthy and connected, a write succeeds within 20 election timeouts, whatever the rest suffers. */
+    /**
+     * While a majority is healthy and connected, a write succeeds within 20 election timeouts, whatever faults the
+     * other members have.
+     */
     MAJORITY_SERVES,
-    /** A command that throws is named by the stop. Once its entry is skipped, neither it nor a retry is applied. */
+    /**
+     * A member that stops because a command throws names the command's entry. Once that entry is skipped, neither the
+     * command nor a retry of it is applied.
+     */
     SKIPPED_ONCE,
-    /** A verification covers what was acknowledged before, and reports no difference between equal states. */
+    /**
+     * A verification covers all commands that were acknowledged before it, and reports no difference between equal
+     * states.
+     */
     EQUAL_STATES_VERIFY,
-    /** No member meets an entry that needs a newer version of the application. */
+    /** No member has to apply an entry that needs a newer version of the application than the member runs. */
     VERSIONS_SUFFICE,
-    /** A store's lock has one valid hold at most, unless a clock jumps, its key is deleted, or the cluster is restored. */
+    /**
+     * A lock of a store has at most one valid hold, unless a clock jumps, the hold's key is deleted, or the cluster is
+     * restored.
+     */
     ONE_VALID_HOLD,
-    /** Whatever happens, a later hold has a higher token, and an earlier one's guard fails, unless the calendar goes back. */
+    /**
+     * A later hold of a lock has a higher fencing token, and the guard of an earlier hold fails. The only exception is
+     * a restore after which the wall clock has gone back.
+     */
     TOKENS_RISE,
-    /** Neither a dead holder nor an abandoned attempt blocks a lock for longer than a stated time. */
+    /**
+     * Neither a dead holder nor an abandoned attempt to acquire a lock blocks that lock for longer than a fixed time.
+     */
     LOCKS_BECOME_FREE,
     /** A watch reports every change once and in order. */
     WATCHES_COMPLETE,
-    /** A key with a TTL or a lease is removed after its time, and never earlier. */
+    /** A key with a TTL or a lease is removed after its time has run out, and never earlier. */
     KEYS_EXPIRE,
-    /** The calls of a store throw, interrupt and report a loss as their documentation says. */
+    /** The methods of a store throw, interrupt threads and report lost holds as their documentation says. */
     STORE_CONTRACT,
-    /** A machine on disk is used only while it is open. Its member closes it once, and only when no state is pinned. */
+    /**
+     * A state machine on disk is used only while it is open. Its member closes it once, and only when no state is
+     * pinned.
+     */
     OPEN_BEFORE_USE,
-    /** No member whose machine is on the heap receives a checkpoint, or starts with one. */
+    /** A member whose state machine is on the heap never receives a checkpoint, and never starts from one. */
     NO_CHECKPOINT_ON_HEAP,
-    /** When all faults have ended, a member keeps one checkpoint and nothing of others. */
+    /** After all faults have ended, a member keeps one checkpoint and no remains of other checkpoints. */
     ONE_CHECKPOINT_KEPT,
-    /** When all faults have ended, no second snapshot stays, and room for two copies of the state is enough to receive one. */
+    /**
+     * After all faults have ended, a member keeps only one snapshot, and disk space for two copies of the state is
+     * enough to receive a snapshot.
+     */
     ROOM_SUFFICES,
-    /** A request whose code hangs wherever it runs costs one member, and one whose code throws costs none. */
+    /**
+     * A request whose application code hangs blocks at most one member. A request whose code throws stops no member.
+     */
     HARM_STAYS_LOCAL
 }

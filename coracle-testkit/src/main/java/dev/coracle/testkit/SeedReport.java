@@ -4,20 +4,20 @@ import java.time.Duration;
 import java.util.Map;
 
 /**
- * What happened in the world of a seed.
+ * A summary of the simulated run of one seed.
  *
- * @param seed the seed
- * @param trace depends on every message that arrived, and when
- * @param time the simulated time
- * @param events how much happened
- * @param elections how many leaders there were
- * @param faults what was done to the cluster, and how often
- * @param operations how many operations of clients were checked
- * @param done how many of them were seen to be done
- * @param applied how many commands were applied
- * @param restored how many snapshots were restored
- * @param framesLost how many frames of messages got lost
- * @param checkpoints what machines on the simulated disks did
+ * @param seed the seed of the run
+ * @param trace a hash of all messages that arrived, and of their times of arrival
+ * @param time the simulated time that the run took
+ * @param events the number of simulated events
+ * @param elections the number of terms that had a leader
+ * @param faults how often each fault was injected
+ * @param operations the number of client operations that were checked
+ * @param done the number of client operations that are known to have succeeded
+ * @param applied the number of commands that were applied
+ * @param restored the number of snapshots that were restored
+ * @param framesLost the number of network frames that were lost
+ * @param checkpoints the counts of checkpoints, if the state machines were on the simulated disks
  */
 public record SeedReport(
         long seed,
@@ -33,18 +33,18 @@ public record SeedReport(
         long framesLost,
         Checkpoints checkpoints) {
     /**
-     * How many checkpoints there were.
+     * The numbers of checkpoints in a run.
      *
-     * @param taken those that a machine created
-     * @param sent those that arrived at another member
-     * @param installed those that replaced the state of a running member
-     * @param startedFrom those from which a member started
+     * @param taken the checkpoints that a state machine created
+     * @param sent the checkpoints that arrived at another member
+     * @param installed the checkpoints that replaced the state of a running member
+     * @param startedFrom the checkpoints from which a member started
      */
     public record Checkpoints(long taken, long sent, long installed, long startedFrom) {
-        /** Those of machines on the heap. */
+        /** The counts of a run without checkpoints: all are zero. */
         public static final Checkpoints NONE = new Checkpoints(0, 0, 0, 0);
 
-        /** The sum of both. */
+        /** Returns the sums of these counts and those of {@code other}. */
         public Checkpoints plus(Checkpoints other) {
             return new Checkpoints(
                     taken + other.taken,
@@ -54,7 +54,7 @@ public record SeedReport(
         }
     }
 
-    /** A report without checkpoints. */
+    /** Creates the report of a run without checkpoints. */
     public SeedReport(
             long seed,
             long trace,

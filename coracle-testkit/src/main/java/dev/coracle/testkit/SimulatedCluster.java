@@ -21,33 +21,35 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Members of a cluster in a simulated world, each on a host of its own, numbered from 0. Time passes only in {@link #run}
- * and its like, and everything that happens meanwhile, faults included, follows from the seed and the calls of this class.
+ * A cluster whose members run in simulated time, each on a host of its own. Hosts are numbered from 0. Time passes only
+ * in {@link #run} and similar methods. Everything that happens then, faults included, is determined by the seed and by
+ * the calls of this class.
  *
- * <p>After each step some things are checked: a term has one leader, what a member has promised it remembers, terms,
- * commit and applied indexes never fall, and all members apply the same. {@link #run} throws an {@link AssertionError}
- * when one of them does not hold.
+ * <p>After each event the cluster checks that a term has at most one leader, that members remember their votes and
+ * entries, that terms, commit indexes and applied indexes never decrease, and that all members apply the same commands.
+ * {@link #run} throws an {@link AssertionError} if a check fails.
  *
- * <p>A {@link DiskStateMachine} gets real temporary directories, which {@link #close} removes. It is closed when its process
- * ends.
+ * <p>A {@link DiskStateMachine} gets real temporary directories, which {@link #close} removes. The state machine is
+ * closed when its process ends.
  *
- * <p>Used by one thread. When that waits for a member's answer, by {@code join} for example, time passes until it is there.
+ * <p>Use an instance from one thread only. When that thread waits for a member's answer, for example in {@code join},
+ * simulated time passes until the answer arrives.
  *
- * @param <C> the commands
- * @param <R> the results
+ * @param <C> the type of the commands
+ * @param <R> the type of the results
  */
 public final class SimulatedCluster<C, R extends @Nullable Object> implements AutoCloseable {
-    /** The length of a tick, unless the settings say otherwise. An election timeout is ten. */
+    /** The length of a tick, unless the settings change it. An election timeout is ten ticks. */
     public static final Duration TICK = Timing.TICK;
 
     private final Cluster<C, R> cluster;
     private final Processes processes;
 
     /**
-     * A world without hosts.
+     * Creates a cluster that has no hosts yet.
      *
-     * @param machines makes a member's state machine, empty, at each of its starts
-     * @param settings changes how members run; time in them is simulated time
+     * @param machines creates an empty state machine each time that a member starts
+     * @param settings changes the configuration of each member; durations in it are simulated time
      */
     public SimulatedCluster(
             long seed,
@@ -63,12 +65,12 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
         this.processes = cluster.processes();
     }
 
-    /** The implementation, for this module's tests. */
+    /** Returns the cluster behind this facade, for the tests of this module. */
     Cluster<C, R> internals() {
         return cluster;
     }
 
-    /** Sets who hears, a line each, of what happens to hosts and members. */
+    /** Sets the receiver of the diary, which has one line of text for each notable event of a host or member. */
     public void setDiary(Consumer<String> newDiary) {
         processes.setDiary(newDiary);
     }
@@ -78,94 +80,100 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
         return processes.addHost();
     }
 
-    /** The number of hosts. */
+    /** Returns the number of hosts that were added. */
     public int hosts() {
         return processes.hosts();
     }
 
-    /** Gives a host another address, as a container gets one whenever it starts. Nothing may run on it. */
+    /** Gives a host a new address, as a container gets one at each start. No process may be running on the host. */
     public void move(int host) {
         processes.move(host);
     }
 
-    /** Where the member on a host is found by the others. */
+    /** Returns the address at which other members reach the member on a host. */
     public String address(int host) {
         return processes.address(host);
     }
 
-    /** Starts a member as one of those that begin a cluster together: the hosts 0 to {@code count} - 1. */
+    /**
+     * Starts one of the initial members of a cluster. The initial members are those on the hosts 0 to {@code count} -
+     * 1.
+     */
     public void startFirst(int host, int count) {
         cluster.startFirst(host, count);
     }
 
     /**
-     * Starts the founder of a cluster. If one of its companions answers and has a cluster, it joins that; or it goes on with
-     * what its disk holds.
+     * Starts the founder of a cluster. If a member on one of the hosts {@code companions} already has a cluster, the
+     * founder joins that cluster instead. If the host's disk has data, the member resumes from it.
      */
     public void startFounder(int host, List<Integer> companions) {
         cluster.startFounder(host, companions);
     }
 
-    /** Starts a member that joins the cluster of others, or goes on with what its disk holds. */
+    /**
+     * Starts a member that joins the cluster on the hosts {@code others}. If its disk has data, it resumes from that
+     * data.
+     */
     public void startJoining(int host, List<Integer> others) {
         cluster.startJoining(host, others, 0);
     }
 
-    /** Cuts a host's power: of what its disk was not told to keep, chance takes what it wants. */
+    /** Cuts a host's power. A random part of the writes that its disk has not synced is lost. */
     public void crash(int host) {
         processes.crash(host);
     }
 
-    /** Ends a member's process at once; the machine below it goes on. */
+    /** Kills the process on a host. The host keeps running, so unsynced writes survive. */
     public void kill(int host) {
         processes.kill(host);
     }
 
-    /** Closes a member in an orderly way, as its application would. */
+    /** Begins to close the member on a host in an orderly way, by {@link Raft#close}. */
     public void close(int host) {
         cluster.close(host);
     }
 
-    /** Stops all threads of a member for a while, as a debugger or a garbage collection does. */
+    /** Pauses all threads of the process on a host for a time, as a debugger or a garbage collection does. */
     public void pause(int host, Duration time) {
         processes.pause(host, time);
     }
 
     /**
-     * Removes the data directory of a member while it runs, as somebody may by mistake. The member then stands still for
-     * 20 ms, after which its log looks for its files before it acknowledges anything.
+     * Deletes the data directory of a running member, as an operator might by mistake. The member is then paused for 20
+     * ms. After that time, its log checks that its files exist before it acknowledges anything.
      */
     public void removeDirectory(int host) {
         cluster.removeDirectory(host);
     }
 
-    /** Ends every member where it is, with whatever waits in it. Nothing happens in this world any more. */
+    /** Kills all processes and removes the temporary directories. Requests that are still pending never complete. */
     @Override
     public void close() {
         cluster.close();
     }
 
-    /** Tells whether a process runs on a host, started or not. */
+    /** Tells whether a process runs on a host, even if its member has not finished starting. */
     public boolean isUp(int host) {
         return processes.isUp(host);
     }
 
-    /** Tells whether a member is being started. */
+    /** Tells whether the member on a host has begun to start and has not finished yet. */
     public boolean isStarting(int host) {
         return cluster.isStarting(host);
     }
 
-    /** The running member on a host; null if there is none that has finished its start. */
+    /** Returns the member on a host, or null if no member runs there or it has not finished starting. */
     public @Nullable Raft<C, R, ? extends StateMachine<C, R>> member(int host) {
         return cluster.member(host);
     }
 
     /**
-     * The same with the type of its state machine, for queries.
+     * Like {@link #member(int)}, but the result has the type of the state machine, which queries need.
      *
-     * @throws ClassCastException if the state machines are of another type
+     * @throws ClassCastException if the member's state machine is not a {@code machineType}
      */
-    @SuppressWarnings("unchecked") // The machine of this very member was checked.
+    @SuppressWarnings("unchecked") // The type of this member's state machine is checked below.
     public <S extends StateMachine<C, R>> @Nullable Raft<C, R, S> member(int host, Class<S> machineType) {
         StateMachineChecker<C, R>.CheckedMachine machine = cluster.machine(host);
         if (machine != null) {
@@ -174,90 +182,100 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
         return (@Nullable Raft<C, R, S>) (@Nullable Raft<?, ?, ?>) cluster.member(host);
     }
 
-    /** Why the last start on a host failed; null if it did not. */
+    /** Returns the exception with which the last start on a host failed, or null if that start did not fail. */
     public @Nullable Throwable startFailure(int host) {
         return cluster.startFailure(host);
     }
 
-    /** Why the last member on a host stopped; null if it did not stop by itself. */
+    /** Returns why the last member on a host stopped, or null if it still runs or its process was killed. */
     public @Nullable StopReason stopReason(int host) {
         return cluster.stopReason(host);
     }
 
-    /** The host of a member that leads, in the highest term if several think so; -1 if there is none. */
+    /**
+     * Returns the leader's host, or -1 if no member leads. If several believe that they lead, the highest term counts.
+     */
     public int leader() {
         return cluster.leader();
     }
 
-    /** How many leaders there were. */
+    /** Returns the number of terms that have had a leader so far. */
     public int elections() {
         return cluster.elections();
     }
 
-    /** Cuts the way from one host to another; the way back stays as it is. */
+    /** Cuts the link from one host to another. The opposite direction is not affected. */
     public void cut(int from, int to) {
         processes.cut(from, to);
     }
 
-    /** Cuts a host off from all others, both ways. */
+    /** Cuts all links between a host and the other hosts, in both directions. */
     public void isolate(int host) {
         processes.isolate(host);
     }
 
-    /** Mends every way that was cut. */
+    /** Repairs all links that were cut. */
     public void mend() {
         processes.mend();
     }
 
-    /** Lets time pass. */
+    /** Lets the given amount of simulated time pass. */
     public void run(Duration time) {
         processes.run(time);
     }
 
-    /** Lets time pass until something holds, but not more than so much; tells whether it holds. */
+    /**
+     * Lets simulated time pass until a condition holds or {@code atMost} has passed. Returns whether the condition
+     * holds.
+     */
     public boolean runUntil(BooleanSupplier condition, Duration atMost) {
         return processes.runUntil(condition, atMost);
     }
 
-    /** Lets time pass until a future is done, but not more than so much; tells whether it is. */
+    /**
+     * Lets simulated time pass until a future is done or {@code atMost} has passed. Returns whether the future is done.
+     */
     public boolean runUntilDone(CompletableFuture<?> future, Duration atMost) {
         return processes.runUntilDone(future, atMost);
     }
 
     /**
-     * Opens a client in a process of its own, on a machine without a member, that knows the addresses of all hosts. What is
-     * under way to and from the client is late, lost or broken off as between members.
+     * Opens a client that knows the addresses of all hosts. It runs in a new process, on a host without a member. Its
+     * requests and their answers can be delayed or lost like the messages between members.
      */
     public RaftClient<C, R> openClient() {
         return cluster.openClient();
     }
 
-    /** The simulated time since the beginning. */
+    /** Returns the simulated time that has passed since the simulation began. */
     public Duration time() {
         return processes.time();
     }
 
-    /** Plans something outside of all members: what clients do, or a fault. */
+    /** Schedules an action that runs outside of all processes, such as a fault or a step of a test's client. */
     public void after(Duration delay, Runnable action) {
         processes.after(delay, action);
     }
 
-    /** Plans something that happens within a member's process, and waits while that is paused; nothing if it is down. */
+    /**
+     * Schedules an action in the process on a host. The action waits while that process is paused, and is dropped if no
+     * process runs.
+     */
     public void within(int host, Runnable action) {
         processes.within(host, action);
     }
 
-    /** How much has happened so far. */
+    /** Returns the number of simulated events so far. */
     public long happened() {
         return processes.happened();
     }
 
-    /** A number that depends on all messages that arrived, in their order, and when. */
+    /** Returns a hash of all messages that have arrived, of their order and of their times of arrival. */
     public long trace() {
         return processes.network().trace();
     }
 
-    /** What each host does, a line each. */
+    /** Describes the state of each host, one line per host. */
     @Override
     public String toString() {
         return cluster.toString();

@@ -6,8 +6,8 @@ import dev.coracle.testkit.internal.world.Processes;
 import java.time.Duration;
 
 /**
- * A {@link Store} whose members run in a {@link SimulatedCluster}. Used by one thread: while that blocks in a call of a store,
- * simulated time passes. Requests time out after a second.
+ * A {@link Store} whose members run in a {@link SimulatedCluster}. Use it from one thread only. While that thread blocks
+ * in a call of a store, simulated time passes. Requests time out after one second.
  *
  * <pre>{@code
  * try (SimulatedStore world = new SimulatedStore(seed, 3, Duration.ofSeconds(10))) {
@@ -44,26 +44,27 @@ public final class SimulatedStore implements AutoCloseable {
         }
     }
 
-    /** The members' hosts, for faults, restarts and the passing of time. */
+    /** Returns the cluster of the store's members, to inject faults, restart members and let time pass. */
     public SimulatedCluster<?, ?> cluster() {
         return cluster;
     }
 
     /**
-     * The store of the member on a host. Time passes while that member is starting.
+     * Returns the store of the member on a host. If that member is still starting, simulated time passes until it has
+     * started.
      *
-     * @throws IllegalStateException if no member runs there
+     * @throws IllegalStateException if no member runs on the host
      */
     public Store member(int host) {
         return stores.member(host);
     }
 
-    /** Connects a new process, on a machine without a member, to the addresses of all hosts. */
+    /** Returns a store that is connected to all members from a new process, on a host without a member. */
     public Store connect() {
         return stores.connect(processes.bootClient());
     }
 
-    /** Ends every process where it is. */
+    /** Kills all simulated processes. */
     @Override
     public void close() {
         cluster.close();

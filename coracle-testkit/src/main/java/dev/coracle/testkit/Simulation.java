@@ -18,16 +18,18 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster under every fault, from one number: its size and settings, what its clients ask, what is done to it, and
- * when. After about five hundred actions of its clients all faults end, and within {@link #CALM} the cluster must be
- * whole again: with a leader, every member running and caught up, the last queries answered by every member, all states
- * alike, and a history of its clients that is linearizable.
+ * Runs a cluster under random faults. One seed determines the cluster's size and settings, the clients' requests, the
+ * faults and their times.
  *
- * <p>Immutable, and free to be used by several threads at once if its workloads are independent of each other.
+ * <p>After about five hundred client actions, all faults end. Within {@link #CALM} the cluster must then recover: it
+ * has a leader, every member runs, has caught up and answers the workload's last queries, and all states are equal. The
+ * history of the clients must be linearizable.
  *
- * @param <C> the commands
- * @param <R> the results
- * @param <S> the state machine
+ * <p>A simulation is immutable. Several threads may use it at once if its workloads are independent of each other.
+ *
+ * @param <C> the type of the commands
+ * @param <R> the type of the results
+ * @param <S> the type of the state machine
  */
 public final class Simulation<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
     /** How long a cluster has to recover when all faults have ended. */
@@ -49,9 +51,9 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
     }
 
     /**
-     * With all faults, and as many hosts at first as the seed wants.
+     * Returns a simulation of a workload, with all faults enabled. The seed chooses the initial number of hosts.
      *
-     * @param workloads makes the workload of a seed
+     * @param workloads creates a new workload for each run
      */
     public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> Simulation<C, R, S> of(
             Supplier<? extends Workload<C, R, S>> workloads) {
@@ -63,17 +65,18 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
                 null);
     }
 
-    /** The same with a workload of this module: a store of registers and lists. */
+    /** Returns a simulation of the built-in workload, which keeps registers, counters and lists by key. */
     public static Simulation<?, ?, ?> ofRegisters() {
         return of(RegisterWorkload::new);
     }
 
     /**
-     * The same with the registers in a {@link dev.coracle.DiskStateMachine} on the simulated disks, fewer actions, and
-     * the faults of checkpoints. A quarter of the seeds begin on the heap and move to the disk by a rolling upgrade.
+     * Like {@link #ofRegisters}, but the registers are in a {@link dev.coracle.DiskStateMachine} on the simulated
+     * disks. Runs have fewer actions, and include the faults of checkpoints. A quarter of the seeds begin on the heap
+     * and move to the disk by a rolling upgrade.
      */
     public static Simulation<?, ?, ?> ofRegistersOnDisk() {
-        // A leader sends a checkpoint only for more log than the state is large, so the commands are padded.
+        // A leader sends a checkpoint only if the missing log is larger than the state, so the commands are padded.
         return new Simulation<>(
                 (seed, options) -> new WorkloadRun<>(new RegisterWorkload(500), seed, options, true),
                 EnumSet.allOf(Fault.class),
@@ -83,30 +86,32 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
     }
 
     /**
-     * The same as {@link #ofRegisters}.
+     * Returns the same simulation as {@link #ofRegisters}.
      *
-     * @deprecated it has nothing to do with {@code coracle-store}, which {@link #ofSharedStructures} simulates
+     * @deprecated despite its name, it does not simulate {@code coracle-store}; {@link #ofSharedStructures} does
      */
     @Deprecated
-    @SuppressWarnings("InlineMeSuggester") // The annotation would be a dependency.
+    @SuppressWarnings("InlineMeSuggester") // @InlineMe would need a dependency on Error Prone.
     public static Simulation<?, ?, ?> ofStore() {
         return ofRegisters();
     }
 
     /**
-     * The same with the members of a {@link dev.coracle.store.Store}, and processes that use its locks, elections, maps and
-     * counters. These processes suffer faults too, which are numbered among the operations.
+     * Returns a simulation of the members of a {@link dev.coracle.store.Store}, and of processes that use its locks,
+     * elections, maps and counters. These processes suffer faults too, which {@link #only} counts as operations.
      */
     public static Simulation<?, ?, ?> ofSharedStructures() {
         return new Simulation<>(StoreRun::new, EnumSet.allOf(Fault.class), 0, Plan.ALL, null);
     }
 
-    /** The same with these faults alone, of which each seed has some. */
+    /**
+     * Returns a copy of this simulation that is limited to the given faults. Each seed uses a random subset of them.
+     */
     public Simulation<C, R, S> faults(Set<Fault> chosen) {
         return new Simulation<>(worlds, Set.copyOf(chosen), hosts, plan, diary);
     }
 
-    /** The same with so many hosts at first: 1 to 9, or 0 for as many as the seed wants. */
+    /** Returns a copy of this simulation that starts with {@code count} hosts: 1 to 9, or 0 to let the seed choose. */
     public Simulation<C, R, S> hosts(int count) {
         if (count < 0 || count > 9) {
             throw new IllegalArgumentException("hosts: " + count + " must be from 0 to 9");
@@ -115,29 +120,35 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
     }
 
     /**
-     * The same with some of the faults and operations that a seed has, by the numbers that {@link #diary} and {@link
-     * #shrink} tell: texts like {@code 3,7-9}, or {@code all}.
+     * Returns a copy of this simulation that runs only some of a seed's faults and operations. Each argument is a list
+     * of numbers such as {@code 3,7-9}, or {@code all}. {@link #diary} and {@link #shrink} report these numbers.
      */
     public Simulation<C, R, S> only(String faultNumbers, String operationNumbers) {
         Plan chosen = new Plan(Plan.parse("faults", faultNumbers), Plan.parse("operations", operationNumbers));
         return new Simulation<>(worlds, faults, hosts, chosen, diary);
     }
 
-    /** The same, with a line for each event. The members' logs, which are otherwise muted under Logback, appear too. */
+    /**
+     * Returns a copy of this simulation that passes a line of text for each notable event to {@code lines}. It also
+     * lets the members write their logs, which are otherwise muted under Logback.
+     */
     public Simulation<C, R, S> diary(Consumer<String> lines) {
         return new Simulation<>(worlds, faults, hosts, plan, lines);
     }
 
     /**
-     * Runs the world of a seed.
+     * Runs the simulation for one seed.
      *
-     * @throws Violation that names the seed and what was wrong
+     * @throws Violation if an invariant is broken; its message names the seed and the problem
      */
     public SeedReport run(long seed) {
         return run(seed, calls -> {});
     }
 
-    /** The same; {@code calls} gets the names of the public calls that were made while the faults lasted. */
+    /**
+     * Like {@link #run(long)}, and passes to {@code calls} the names of the API methods that were called during the
+     * faults.
+     */
     SeedReport run(long seed, Consumer<Set<String>> calls) {
         return quietly(() -> {
             SeedRun world = open(seed, plan, diary);
@@ -148,7 +159,7 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
     }
 
     private SeedRun open(long seed, Plan chosen, @Nullable Consumer<String> lines) {
-        // In the order of their declaration, whatever set they came in.
+        // A run must not depend on the iteration order of the caller's set.
         Set<Fault> ordered = EnumSet.noneOf(Fault.class);
         ordered.addAll(faults);
         return worlds.open(seed, new SeedRun.Options(ordered, hosts, chosen, lines));
@@ -159,9 +170,10 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
     }
 
     /**
-     * Looks for as few faults and operations of a failing seed as break the same invariant, one kind after the other.
+     * Reduces a failing seed to as few faults and operations as still break the same invariant. It removes faults
+     * first, and then operations.
      *
-     * @param runs how often the seed may be run
+     * @param runs the maximum number of times to run the seed
      * @throws IllegalArgumentException if the seed does not fail
      */
     public Shrunk shrink(long seed, int runs) {

@@ -3,7 +3,7 @@ package dev.coracle.testkit;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Something that must hold does not. */
+/** Thrown when a simulation finds that an {@link Invariant} is broken. */
 public final class Violation extends AssertionError {
     private static final long serialVersionUID = 1L;
 
@@ -22,12 +22,12 @@ public final class Violation extends AssertionError {
         this.picture = picture;
     }
 
-    /** What does not hold. */
+    /** Returns the invariant that is broken. */
     public Invariant invariant() {
         return invariant;
     }
 
-    /** A page in HTML that shows the wrong part of a history, if that is what is wrong. */
+    /** Returns an HTML page that draws the wrong part of the clients' history, if the history is not linearizable. */
     public Optional<String> picture() {
         return Optional.ofNullable(picture);
     }

@@ -10,65 +10,65 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A state machine and what its clients do with it: what a {@link Simulation} runs. Everything must follow from the
- * arguments and the calls, or a seed does not give the same run twice.
+ * A state machine and the actions of its clients, to be run by a {@link Simulation}. An implementation must be
+ * deterministic: if it reads a clock or has its own source of randomness, a seed does not give the same run twice.
  *
- * @param <C> the commands
- * @param <R> the results of commands and queries
- * @param <S> the state machine
+ * @param <C> the type of the commands
+ * @param <R> the type of the results of commands and queries
+ * @param <S> the type of the state machine
  */
 public interface Workload<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
     /**
-     * One thing that a client does: a command, or a query.
+     * One action of a client: either a command or a query.
      *
-     * @param input what it is, by value, for the {@link Workload#model} and for texts
-     * @param command the command, or null
-     * @param query the query, or null
-     * @param consistency how a query reads
+     * @param input a value that describes the action, for the {@link Workload#model} and for error messages
+     * @param command the command, or null if the action is a query
+     * @param query the query, or null if the action is a command
+     * @param consistency the consistency with which a query reads
      */
     record Action<C, R extends @Nullable Object, S>(
             Object input,
             @Nullable C command,
             @Nullable Function<? super S, ? extends R> query,
             Consistency consistency) {
-        /** A command, which is its own input for the model. */
+        /** Returns an action that proposes a command. The command also serves as the model's input. */
         public static <C, R extends @Nullable Object, S> Action<C, R, S> command(C command) {
             return new Action<>(command, command, null, Consistency.LINEARIZABLE);
         }
 
-        /** A query that sees everything that was acknowledged before. */
+        /** Returns a linearizable query, which sees every command that was acknowledged before it. */
         public static <C, R extends @Nullable Object, S> Action<C, R, S> query(
                 Object input, Function<? super S, ? extends R> query) {
             return new Action<>(input, null, query, Consistency.LINEARIZABLE);
         }
 
-        /** A query that sees what the member has that is asked. */
+        /** Returns a stale query, which sees whatever the member that is asked has applied so far. */
         public static <C, R extends @Nullable Object, S> Action<C, R, S> staleQuery(
                 Object input, Function<? super S, ? extends R> query) {
             return new Action<>(input, null, query, Consistency.STALE);
         }
     }
 
-    /** A state machine without state, for one run of a member. */
+    /** Creates an empty state machine. It is called each time that a member starts. */
     S newMachine();
 
-    /** The commands as bytes. */
+    /** Returns the codec for commands. */
     Codec<C> commands();
 
-    /** The results as bytes. */
+    /** Returns the codec for results. */
     Codec<R> results();
 
-    /** What a client does next. */
+    /** Returns the next action of a client. All random choices must come from {@code random}. */
     Action<C, R, S> next(RandomGenerator random);
 
-    /** What every member must be able to do when all is well again. By default nothing. */
+    /** Returns the queries that every member must answer after the cluster has recovered. By default there are none. */
     default List<Action<C, R, S>> lastQueries() {
         return List.of();
     }
 
     /**
-     * What clients may see: the history of their actions must be linearizable by it. Without one only the members are
-     * compared with each other.
+     * Returns the model against which the clients' history is checked for linearizability. With null, the default, only
+     * the members' results and states are compared with each other.
      */
     default @Nullable Model<?, Object, R> model() {
         return null;

@@ -1,6 +1,6 @@
 /**
- * Whole clusters in one thread: the framework, its nodes and their logs as in production, over simulated time, disks and
- * networks, under every fault that a seed decides. The same seed gives the same run.
+ * Simulates whole clusters in one thread. The framework, its nodes and their logs run as in production, but over
+ * simulated time, disks and networks, and under faults that a seed chooses. The same seed gives the same run.
  */
 @NullMarked
 package dev.coracle.testkit;

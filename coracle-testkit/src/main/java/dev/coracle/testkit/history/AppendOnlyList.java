@@ -5,12 +5,13 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A list that only grows, empty at first. An append has no output (null), a read's is the whole list. It shows more than
- * a register does, since no value is ever overwritten: a lost or doubled append stays visible for ever.
+ * The model of a list that starts empty and only grows. The output of an append is null, and the output of a read is
+ * the whole list. A list reveals more bugs than a register: no value is overwritten, so a lost or duplicated append
+ * stays visible.
  *
- * @param <V> the elements
+ * @param <V> the type of the elements
  */
-@SuppressWarnings("NullAway") // it does not follow null through type arguments
+@SuppressWarnings("NullAway") // NullAway does not track null through type arguments.
 public final class AppendOnlyList<V> implements Model<List<V>, AppendOnlyList.Input<V>, @Nullable List<V>> {
     /** An operation on a list. */
     public sealed interface Input<V> {}
@@ -29,12 +30,12 @@ public final class AppendOnlyList<V> implements Model<List<V>, AppendOnlyList.In
         }
     }
 
-    /** Appends an element. */
+    /** Returns the operation that appends an element. */
     public static <V> Input<V> append(V element) {
         return new Append<>(element);
     }
 
-    /** Reads the whole list. */
+    /** Returns the operation that reads the whole list. */
     public static <V> Input<V> read() {
         return new Read<>();
     }
@@ -57,7 +58,7 @@ public final class AppendOnlyList<V> implements Model<List<V>, AppendOnlyList.In
         return input instanceof Read;
     }
 
-    /** All lists that are ever read begin alike, so the longest says in which order appends happened. */
+    /** Every list that was read is a prefix of the longest one, so the longest gives the order of the appends. */
     @Override
     public Predicate<List<V>> viable(List<@Nullable List<V>> outputs) {
         List<V> longest = List.of();

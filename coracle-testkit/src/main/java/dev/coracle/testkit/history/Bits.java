@@ -2,7 +2,7 @@ package dev.coracle.testkit.history;
 
 import java.util.Arrays;
 
-/** Sets of small numbers as words of bits; a number behind the last word is not in the set. */
+/** Operations on bit sets that are stored as arrays of 64-bit words. Bits beyond the last word count as clear. */
 final class Bits {
     private Bits() {}
 
@@ -10,14 +10,14 @@ final class Bits {
         return bit >> 6 < words.length && (words[bit >> 6] & 1L << bit) != 0;
     }
 
-    /** Adds to {@code words}, or to a longer copy. */
+    /** Sets a bit and returns the array: {@code words} itself, or a longer copy if the bit does not fit. */
     static long[] set(long[] words, int bit) {
         long[] room = bit >> 6 < words.length ? words : Arrays.copyOf(words, (bit >> 6) + 1);
         room[bit >> 6] |= 1L << bit;
         return room;
     }
 
-    /** A copy from the word {@code from} on, without zeros at the end. */
+    /** Copies the words from index {@code from} on, without trailing zero words. */
     static long[] trimmed(long[] words, int from) {
         int end = words.length;
         while (end > from && words[end - 1] == 0) {
@@ -26,7 +26,7 @@ final class Bits {
         return Arrays.copyOfRange(words, from, Math.max(from, end));
     }
 
-    /** Whether all of {@code part} is in {@code whole}. */
+    /** Tells whether every bit that is set in {@code part} is also set in {@code whole}. */
     static boolean contains(long[] whole, long[] part) {
         for (int word = 0; word < part.length; word++) {
             if ((part[word] & ~(word < whole.length ? whole[word] : 0)) != 0) {

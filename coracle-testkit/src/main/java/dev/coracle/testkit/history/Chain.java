@@ -9,15 +9,17 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable list that shares all but its last element with the list it was made from, so that appending costs the
- * same however long it is. Comparing ends where two chains meet, mostly after an element or two.
+ * An immutable list that shares all but its last element with the list from which it was made, so that appending takes
+ * constant time. A comparison of two chains stops at their shared part, usually after one or two elements.
  */
 final class Chain<V> extends AbstractList<V> {
     private final @Nullable Chain<V> front;
     private final @Nullable V last;
     private final int size;
     private final int hash;
-    /** The last prefix that this chain was found to fit, so that longer chains need not be compared from the start. */
+    /**
+     * The last prefix that this chain was found to fit. Longer chains then need to compare only their newer elements.
+     */
     private @Nullable Prefix<V> fitted;
 
     private Chain(@Nullable Chain<V> front, @Nullable V last, int size, int hash) {
@@ -35,7 +37,7 @@ final class Chain<V> extends AbstractList<V> {
         return new Chain<>(this, element, size + 1, 31 * hash + Objects.hashCode(element));
     }
 
-    /** Slow unless {@code index} is near the end; to walk through it all there is the iterator. */
+    /** Takes time in proportion to the distance from the end of the list. Use the iterator to visit all elements. */
     @Override
     public V get(int index) {
         Objects.checkIndex(index, size);
@@ -61,7 +63,7 @@ final class Chain<V> extends AbstractList<V> {
         return Arrays.asList(elements).iterator();
     }
 
-    @SuppressWarnings("NullAway") // of a chain that is not empty, the element is what the caller appended
+    @SuppressWarnings("NullAway") // In a chain that is not empty, last is the appended element.
     private static <V> V element(Chain<V> chain) {
         return chain.last;
     }
@@ -83,7 +85,7 @@ final class Chain<V> extends AbstractList<V> {
         return true;
     }
 
-    @SuppressWarnings("ReferenceEquality") // what both share need not be compared
+    @SuppressWarnings("ReferenceEquality") // The part that both chains share need not be compared.
     private boolean equalsChain(Chain<?> other) {
         Chain<?> left = this;
         Chain<?> right = other;
@@ -102,7 +104,10 @@ final class Chain<V> extends AbstractList<V> {
         return hash;
     }
 
-    /** A list that chains are compared with: they fit if one of the two begins with the other. */
+    /**
+     * A list against which chains are tested. A chain fits if it is a prefix of this list, or this list is a prefix of
+     * it.
+     */
     static final class Prefix<V> {
         private final List<V> elements;
 

@@ -6,10 +6,10 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What {@link LinearizabilityChecker} found. Its text says it in full.
+ * The result of a check by {@link LinearizabilityChecker}. Its {@code toString} gives a full explanation.
  *
- * @param <I> the inputs
- * @param <O> the outputs
+ * @param <I> the type of the operations' inputs
+ * @param <O> the type of the operations' outputs
  */
 public final class CheckResult<I, O extends @Nullable Object> {
     private final Verdict verdict;
@@ -37,20 +37,20 @@ public final class CheckResult<I, O extends @Nullable Object> {
     }
 
     /**
-     * For each partition an order that explains what was seen there, stale reads among the rest at the place whose state
-     * they saw. Has operations whose outcome is unknown where they help to explain, leaves out the others, and has one
-     * attempt of an operation that was tried again. Partitions without an order are not in the map.
+     * Returns, for each partition, an order of its operations that explains all outputs. A stale read stands at the
+     * position whose state it saw. An operation with an unknown outcome appears only if the explanation uses it, and a
+     * retried operation appears once. Partitions for which no order was found are not in the map.
      */
     public Map<Object, List<Operation<I, O>>> orders() {
         return orders;
     }
 
-    /** The smallest part found that is wrong by itself, if the history is not linearizable. */
+    /** If the history is not linearizable, returns the smallest part that was found to be wrong by itself. */
     public Optional<WrongPart<I, O>> wrongPart() {
         return Optional.ofNullable(wrongPart);
     }
 
-    /** How many configurations were looked at for the verdict: the measure of its cost. */
+    /** Returns how many intermediate states of the search were examined, which measures the cost of the check. */
     public long configurations() {
         return configurations;
     }

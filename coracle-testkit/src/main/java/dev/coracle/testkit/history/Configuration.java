@@ -5,46 +5,57 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A point that a {@link Search} came to: which effects have been placed, and the state behind them. Two that agree in the
- * required effects and the state differ only in the optional ones; see {@link #leavesAsMuchAs}.
+ * A node of the {@link Search}: the set of effects that have been placed in the order so far, and the model's state
+ * after them. Configurations are equal if they have the same required effects and the same state. They may still differ
+ * in their optional effects; see {@link #dominates}.
  */
 final class Configuration<S extends @Nullable Object> {
-    /** The first required effect, in order of their ends, that is not placed. */
+    /**
+     * The index of the first required effect that is not placed yet. Required effects are sorted by their end times.
+     */
     final int rank;
-    /** Which of the others are placed: bit i of word w is for number {@code (rank / 64 + w) * 64 + i}. No zero at the end. */
+    /**
+     * A bit set of the required effects after {@link #rank} that are already placed. Bit i of word w stands for the
+     * effect {@code (rank / 64 + w) * 64 + i}. The last word is not zero.
+     */
     final long[] placed;
-    /** Which optional effects are placed. No zero at the end. */
+    /** A bit set of the optional effects that are placed. The last word is not zero. */
     final long[] used;
-    /** For each replica the first of its reads that is not placed. */
-    final int[] heads;
+    /** For each replica, the index of its first stale read that is not placed yet. */
+    final int[] nextStaleReads;
 
     final S state;
     final @Nullable Configuration<S> parent;
-    /** What was placed since {@link #parent}, in this order: the number of a required effect, or the complement of an optional one's. */
+    /**
+     * The effects that were placed since {@link #parent}, in order. A required effect is given by its index, and an
+     * optional effect by the bitwise complement of its index.
+     */
     final int[] steps;
 
     private final int hash;
 
-    /** The lowest rank of all configurations that a step leads from to here; -1 at the start. */
+    /**
+     * The lowest rank among the configurations from which one step leads to this one; -1 for a starting configuration.
+     */
     int fromRank;
-    /** How much of its successors has been looked at. */
+    /** How many of the three groups of this configuration's successors the search has examined. */
     int stage;
-    /** Another one that is equal, found earlier. */
+    /** An equal configuration that was found earlier and uses other optional effects, or null. */
     @Nullable
-    Configuration<S> alike;
+    Configuration<S> earlierEqual;
 
     Configuration(
             int rank,
             long[] placed,
             long[] used,
-            int[] heads,
+            int[] nextStaleReads,
             S state,
             @Nullable Configuration<S> parent,
             int[] steps) {
         this.rank = rank;
         this.placed = placed;
         this.used = used;
-        this.heads = heads;
+        this.nextStaleReads = nextStaleReads;
         this.state = state;
         this.parent = parent;
         this.steps = steps;
@@ -60,8 +71,11 @@ final class Configuration<S extends @Nullable Object> {
         return Bits.get(used, option);
     }
 
-    /** Whether whatever can follow {@code other}, which is equal, can follow this one: optional effects need not be placed. */
-    boolean leavesAsMuchAs(Configuration<S> other) {
+    /**
+     * Tells whether this configuration has used no optional effect that the equal configuration {@code other} has not.
+     * Every continuation of {@code other} is then possible from here too.
+     */
+    boolean dominates(Configuration<S> other) {
         return Bits.contains(other.used, used);
     }
 

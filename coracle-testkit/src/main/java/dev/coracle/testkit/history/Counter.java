@@ -1,9 +1,10 @@
 package dev.coracle.testkit.history;
 
 /**
- * A number, 0 at first. The output of either operation is the number behind it, so that an addition that was applied
- * twice shows. Attempts of one addition, under one session and sequence number, are recorded by {@link History#retry}:
- * they must be applied exactly once if one of them is answered, and at most once otherwise.
+ * The model of a counter that starts at 0. Both operations output the counter's value after the operation, which
+ * reveals an addition that was applied twice. Record retries of an addition under one session and sequence number with
+ * {@link History#retry}. The addition must then be applied exactly once if an attempt was answered, and at most once
+ * otherwise.
  */
 public final class Counter implements Model<Long, Counter.Input, Long> {
     /** An operation on a counter. */
@@ -23,12 +24,12 @@ public final class Counter implements Model<Long, Counter.Input, Long> {
         }
     }
 
-    /** Adds to the number. */
+    /** Returns the operation that adds {@code delta} to the counter. */
     public static Input add(long delta) {
         return new Add(delta);
     }
 
-    /** Reads the number. */
+    /** Returns the operation that reads the counter. */
     public static Input read() {
         return new Read();
     }

@@ -9,8 +9,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What has one place in the order: an operation with all its attempts. It takes effect after the first call, and before
- * the first return that says so.
+ * An operation together with all its retries, which share one position in a linearization. The operation takes effect
+ * after the first call, and before the first successful return. An effect is <em>required</em> if an attempt was
+ * answered, and <em>optional</em> otherwise.
  */
 final class Effect<I, O extends @Nullable Object> {
     static final Comparator<Effect<?, ?>> BY_CALL = Comparator.<Effect<?, ?>>comparingLong(e -> e.call)
@@ -21,9 +22,9 @@ final class Effect<I, O extends @Nullable Object> {
     final List<Operation<I, O>> attempts;
     final I input;
     final long call;
-    /** {@link Long#MAX_VALUE} unless an attempt was answered. */
+    /** The time of the earliest answer to an attempt; {@link Long#MAX_VALUE} if no attempt was answered. */
     final long end;
-    /** Whether it may have an effect at all. */
+    /** Whether the operation can have taken effect. False if all its attempts certainly failed. */
     final boolean possible;
     /** The attempts that were answered. */
     final List<Operation<I, O>> answered;
@@ -35,7 +36,8 @@ final class Effect<I, O extends @Nullable Object> {
                 .filter(attempt -> attempt.outcome() == Outcome.OK)
                 .toList();
         this.possible = possible;
-        // An attempt that certainly failed has no effect, so it does not bound when the effect may be.
+        // An attempt that certainly failed has no effect, so its call says nothing about when the operation took
+        // effect.
         this.call = attempts.stream()
                 .filter(attempt -> attempt.outcome() != Outcome.FAILED)
                 .mapToLong(Operation::call)
@@ -44,7 +46,7 @@ final class Effect<I, O extends @Nullable Object> {
         this.end = answered.stream().mapToLong(Operation::end).min().orElse(Long.MAX_VALUE);
     }
 
-    /** The effects of operations, in order of their first attempts. */
+    /** Groups operations with their retries into effects, in the order of their first attempts. */
     static <I, O extends @Nullable Object> List<Effect<I, O>> of(List<Operation<I, O>> operations) {
         Map<Integer, List<Operation<I, O>>> attempts = new LinkedHashMap<>();
         for (Operation<I, O> operation : operations) {
@@ -59,7 +61,7 @@ final class Effect<I, O extends @Nullable Object> {
         return effects;
     }
 
-    /** What it would be if it had not certainly failed. */
+    /** Returns a copy that may take effect even though all its attempts certainly failed. */
     Effect<I, O> asIfPossible() {
         return new Effect<>(attempts, true);
     }
@@ -81,7 +83,7 @@ final class Effect<I, O extends @Nullable Object> {
         return answeredOtherwise(output) == null;
     }
 
-    /** An attempt that was answered, but not with {@code output}. */
+    /** Returns an attempt whose answer differs from {@code output}, or null if there is none. */
     @Nullable
     Operation<I, O> answeredOtherwise(O output) {
         for (Operation<I, O> attempt : answered) {
@@ -92,7 +94,7 @@ final class Effect<I, O extends @Nullable Object> {
         return null;
     }
 
-    /** The attempt that stands for it where one is shown. */
+    /** Returns the attempt that represents this effect in reports: the first answered one, or else the first. */
     Operation<I, O> representative() {
         return isRequired() ? answered.get(0) : attempts.get(0);
     }

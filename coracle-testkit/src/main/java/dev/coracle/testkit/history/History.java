@@ -6,22 +6,22 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the clients of a system saw: which operations they called, when, and what came back. To be judged by {@link
- * LinearizabilityChecker}.
+ * A record of the operations that the clients of a system called, with their times and results.
+ * {@link LinearizabilityChecker} checks it.
  *
  * <p>Every operation ends in one of three ways: {@link #ok}, {@link #failed} (certainly not done) or {@link #unknown}
- * (may have been done, or may be done at any later time). One that is still open when the history is checked counts as
- * unknown. When in doubt, it is unknown: an operation reported as failed that has an effect makes the history wrong.
+ * (possibly done, now or at any later time). An operation that is still open at the check counts as unknown. When in
+ * doubt, record an operation as unknown: a failed operation that has an effect makes the history wrong.
  *
- * <p>Times are the caller's: nanoseconds of one clock that all clients share, simulated time, or the position in a log of
- * events. Only their order counts. An operation came before another if it ended at a smaller time than the other was
- * called; at equal times both orders are possible, so a caller who knows more should hand in positions.
+ * <p>The caller chooses the unit of time: nanoseconds of a clock that all clients share, simulated time, or positions
+ * in a log of events. Only the order of the times matters. One operation precedes another if it ended at a smaller time
+ * than the other was called. At equal times both orders are allowed, so use positions if you know the exact order.
  *
- * <p>Not safe for use by several threads: clients that are threads record under a lock of theirs, and take the time under
- * it, too, or call before the request goes out and end after the answer came in.
+ * <p>A history is not thread-safe. Clients on several threads must record under a common lock. They should take the
+ * time under that lock too, or else take it before they send a request and after they receive its answer.
  *
- * @param <I> the inputs of the operations
- * @param <O> their outputs
+ * @param <I> the type of the operations' inputs
+ * @param <O> the type of the operations' outputs
  */
 public final class History<I, O extends @Nullable Object> {
     private final List<Operation<I, O>> operations = new ArrayList<>();
@@ -32,22 +32,21 @@ public final class History<I, O extends @Nullable Object> {
     }
 
     /**
-     * Records the call of a stale read, and returns the operation's id. It may see any state up to its return, but among
-     * reads of one replica later ones may not see an older state; see {@link LinearizabilityChecker}.
+     * Records the call of a stale read, and returns the operation's id. A stale read may see any state up to its
+     * return, but a later read of the same replica must not see an older state; see {@link LinearizabilityChecker}.
      *
-     * @param replica who is asked. A member that restarts may fall back, so each of its lives is a replica of its own,
-     *     for example {@code "2 after its 3rd start"}
+     * @param replica the name of the member that is read. A member's state may go back when it restarts, so use a new
+     *     name after each restart, for example {@code "2 after its 3rd start"}
      */
     public int invokeStale(String client, String replica, I input, long time) {
         return add(operations.size(), client, replica, input, time);
     }
 
     /**
-     * Records that an operation is tried again, under the same session and sequence number, and returns the id of the
-     * attempt. However many attempts there are, their operation must be applied once at most, and all that are answered
-     * must get the same output.
+     * Records a retry of an operation under the same session and sequence number, and returns the id of the new
+     * attempt. The operation must be applied at most once, and all attempts that are answered must get the same output.
      *
-     * @throws IllegalArgumentException for a stale read, which has no effect that could be doubled: call it anew
+     * @throws IllegalArgumentException if the operation is a stale read; record a repeated read as a new operation
      */
     public int retry(int operation, long time) {
         Operation<I, O> earlier = operations.get(operation);
@@ -74,7 +73,9 @@ public final class History<I, O extends @Nullable Object> {
         end(operation, Outcome.FAILED, null, time);
     }
 
-    /** Records that a client stopped waiting: the operation may have been done, may be done later, or never. */
+    /**
+     * Records that a client stopped waiting for an operation, which may have been done, may be done later, or never.
+     */
     public void unknown(int operation, long time) {
         end(operation, Outcome.UNKNOWN, null, time);
     }
@@ -102,7 +103,7 @@ public final class History<I, O extends @Nullable Object> {
                         time));
     }
 
-    /** All operations as they stand, by id. The list changes with the history. */
+    /** Returns a live, unmodifiable view of all operations, indexed by their ids. */
     public List<Operation<I, O>> operations() {
         return Collections.unmodifiableList(operations);
     }

@@ -13,8 +13,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A page that shows a wrong part of a history among all that happened to the same partition at the time: a row for each
- * client, a bar for each operation from its call to its end. One file that needs no others.
+ * Draws the wrong part of a history as a self-contained HTML page, together with the concurrent operations on the same
+ * partition. Each client has a row, and each operation is a bar from its call to its end.
  */
 public final class HistoryPicture {
     private static final int MAX_SHOWN = 200;
@@ -25,7 +25,7 @@ public final class HistoryPicture {
     private static final int ROW = 30;
     private static final int MARGIN = 16;
     private static final int TIME_ROWS = 3;
-    /** Room for the last time, which is written to the right of its line. */
+    /** The width in pixels that is reserved for the last time label, which stands to the right of its line. */
     private static final int LAST_TIME = 80;
 
     private static final String STYLE = """
@@ -60,12 +60,15 @@ public final class HistoryPicture {
         this.part = part;
     }
 
-    /** The page, as HTML with its style and drawing in it. */
+    /** Returns the HTML page for a wrong part, with its style sheet and drawing embedded. */
     public static String html(WrongPart<?, ?> part) {
         return new HistoryPicture(part).page(part);
     }
 
-    /** A call or an end. At equal times calls come first, so that operations that touch overlap. */
+    /**
+     * The call or the end of an operation. At equal times calls sort first, so operations that touch are drawn
+     * overlapping.
+     */
     private record Moment(long time, boolean isEnd) implements Comparable<Moment> {
         @Override
         public int compareTo(Moment other) {
@@ -73,7 +76,7 @@ public final class HistoryPicture {
         }
     }
 
-    /** A bar: an operation and where it is drawn. */
+    /** The bar that draws one operation, with its texts, its row and its extent in time. */
     private static final class Bar {
         final String label;
         final String tip;
@@ -119,7 +122,10 @@ public final class HistoryPicture {
         return page.append("</body></html>\n").toString();
     }
 
-    /** The operations of the part, the others while it went on, and a few before, each as far as it is in that time. */
+    /**
+     * Returns bars for the operations of the wrong part, for those concurrent with it, and for a few before it. Each
+     * bar is clipped to the time that the picture shows.
+     */
     private static <I, O extends @Nullable Object> List<Bar> bars(WrongPart<I, O> wrong) {
         Set<Operation<I, O>> inPart = new HashSet<>(wrong.operations());
         long begin =
@@ -191,7 +197,10 @@ public final class HistoryPicture {
         svg.append("</svg>\n");
     }
 
-    /** The rows' background, as the whole of the drawing that has their names and as the begin of the other. */
+    /**
+     * Opens an SVG element and draws the rows' backgrounds. With {@code isNames} it also draws the clients' names and
+     * closes the element; otherwise the caller goes on to add the bars.
+     */
     private void drawRows(Map<String, List<List<Bar>>> rows, int width, int height, boolean isNames) {
         svg.append("<svg class=\"%s\" width=\"%d\" height=\"%d\" role=\"img\">%n"
                 .formatted(isNames ? "names" : "bars", width, height));
@@ -212,7 +221,7 @@ public final class HistoryPicture {
         svg.append(isNames ? "</svg>\n" : "");
     }
 
-    /** For each client its bars, in as many lines as it takes that none covers another. */
+    /** Groups the bars by client, and spreads each client's bars over as many lines as are needed to avoid overlaps. */
     private static Map<String, List<List<Bar>>> rows(List<Bar> bars) {
         Map<String, List<List<Bar>>> rows = new LinkedHashMap<>();
         bars.stream()
@@ -237,7 +246,10 @@ public final class HistoryPicture {
         return rows;
     }
 
-    /** Where each time is drawn: in order, and as far apart as the texts need. */
+    /**
+     * Computes the x coordinate of each moment. The moments keep their order, and each bar is wide enough for its
+     * label.
+     */
     private static Map<Moment, Integer> places(List<Bar> bars) {
         TreeSet<Moment> times = new TreeSet<>();
         Map<Moment, List<Bar>> ending = new HashMap<>();

@@ -4,13 +4,13 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A map from keys to values, checked key by key: every key is a {@link Register} whose value is null while the map does
- * not have it. Outputs are the register's: the value for get, null for put and delete, a boolean for compare-and-set.
+ * The model of a map, which is checked key by key. Each key is a {@link Register} whose value is null while the key is
+ * absent. A get outputs the value, a put or delete outputs null, and a compare-and-set outputs a boolean.
  *
- * @param <K> the keys, with {@code equals} and {@code hashCode} by value
- * @param <V> the values
+ * @param <K> the type of the keys, which must implement {@code equals} and {@code hashCode} by value
+ * @param <V> the type of the values
  */
-@SuppressWarnings("NullAway") // it does not follow null through type arguments
+@SuppressWarnings("NullAway") // NullAway does not track null through type arguments.
 public final class KeyValueMap<K, V> implements Model<@Nullable V, KeyValueMap.Input<K, V>, @Nullable Object> {
     private final Register<V> register = new Register<>();
 
@@ -22,22 +22,24 @@ public final class KeyValueMap<K, V> implements Model<@Nullable V, KeyValueMap.I
         }
     }
 
-    /** Reads what a key has; null if the map does not have it. */
+    /** Returns the operation that reads a key's value. Its output is null if the key is absent. */
     public static <K, V> Input<K, V> get(K key) {
         return new Input<>(key, Register.read());
     }
 
-    /** Gives a key a value. */
+    /** Returns the operation that sets a key's value. */
     public static <K, V> Input<K, V> put(K key, V value) {
         return new Input<>(key, Register.write(value));
     }
 
-    /** Takes a key out, if it is there. */
+    /** Returns the operation that removes a key, if the key is present. */
     public static <K, V> Input<K, V> delete(K key) {
         return new Input<>(key, Register.write(null));
     }
 
-    /** Replaces what a key has if it is the expected value; null stands for a key that the map does not have. */
+    /**
+     * Returns the operation that replaces a key's value if it equals {@code expected}. Null stands for an absent key.
+     */
     public static <K, V> Input<K, V> compareAndSet(K key, @Nullable V expected, @Nullable V value) {
         return new Input<>(key, Register.compareAndSet(expected, value));
     }

@@ -2,9 +2,9 @@ package dev.coracle.testkit.history;
 
 import org.jspecify.annotations.Nullable;
 
-/** How operations and states are shown. */
+/** Formats operations and states as short texts for reports. */
 final class Labels {
-    private static final int LONGEST = 60;
+    private static final int MAX_CHARS = 60;
 
     private Labels() {}
 
@@ -18,17 +18,19 @@ final class Labels {
         return shortened(operation.isStale() ? "stale " + text : text);
     }
 
-    @SuppressWarnings("NullAway") // the output of a completed operation is null only if O allows it
+    @SuppressWarnings("NullAway") // A completed operation's output is null only if O allows null.
     private static <S extends @Nullable Object, I, O extends @Nullable Object> String ok(
             Model<S, I, O> model, Operation<I, O> operation) {
         return model.describe(operation.input(), operation.output());
     }
 
-    /** The text of a value; the end of a long one matters most, for lists. */
+    /**
+     * Returns a value's text, with the middle cut out if it is long. The end is kept because it matters most in a list.
+     */
     static String shortened(@Nullable Object value) {
         String text = String.valueOf(value);
-        int half = LONGEST / 2;
-        return text.length() <= LONGEST
+        int half = MAX_CHARS / 2;
+        return text.length() <= MAX_CHARS
                 ? text
                 : text.substring(0, half) + " ... " + text.substring(text.length() - half);
     }

@@ -8,40 +8,44 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Judges a history: is there one order of its operations in which a {@link Model} gives all the outputs that clients saw?
+ * Checks a history for linearizability: it searches for one order of the operations in which a {@link Model} gives all
+ * the outputs that the clients saw.
  *
- * <p>The order has every operation that is {@link Outcome#OK}, at one moment between its call and its end; an operation
- * whose outcome is {@link Outcome#UNKNOWN} at any moment after its call, however late, or not at all; and none that {@link
- * Outcome#FAILED}. All attempts at one operation ({@link History#retry}) have a single place in it. That is
- * linearizability, for writes and for reads through ReadIndex or a lease alike.
+ * <p>An operation that is {@link Outcome#OK} takes effect at one moment between its call and its end. An operation that
+ * is {@link Outcome#UNKNOWN} takes effect at any moment after its call, or never. An operation that has
+ * {@link Outcome#FAILED} takes no effect. All attempts of one operation ({@link History#retry}) share a single position
+ * in the order. These rules apply to writes, and to reads through ReadIndex or a lease.
  *
- * <p><b>Stale reads</b> ({@link History#invokeStale}) promise less: what a member had applied, which is the state after
- * some first part of the same order. So a stale read may be arbitrarily old, but shows no operation that was called after
- * the read had returned, none that failed, and nothing that the order of all others does not have; and a member applies
- * forwards only, so of two reads of one replica, the second called after the first returned, the second's state is not
- * older. Reads of different replicas, or of one replica and linearizable ones of the same client, promise nothing to each
- * other: a client that writes and then reads stale may miss its write. What is said of a replica holds within each
- * partition; that it applies forwards across them is not checked.
+ * <p><b>Stale reads</b> ({@link History#invokeStale}) promise less: they see the state after some prefix of the same
+ * order. A stale read may be arbitrarily old. It must not show an operation that was called after the read returned, an
+ * operation that failed, or a state that the order does not contain. If a read of a replica is called after another
+ * read of that replica has returned, it must not see an older state; this is checked only within each partition. Reads
+ * of different replicas are not ordered, nor are a client's stale reads and its other operations: a client may miss its
+ * own write in a stale read.
  *
- * <p>Partitions are judged one by one, each in the order of its operations' ends, with a memory of what has been tried
- * (the class {@code Search} has the algorithm). The cost is small as long as few operations overlap; in the worst case it is
- * exponential, so there is a limit, and a verdict that says that it was reached.
+ * <p>Partitions are checked one by one. The search takes the operations in the order of their ends, and remembers what
+ * it has tried. It is fast while few operations overlap, but exponential in the worst case. It therefore has a limit,
+ * at which the verdict is {@link Verdict#GAVE_UP}.
  */
 public final class LinearizabilityChecker {
-    /** How many configurations are looked at for each partition before the checker gives up: some hundred megabytes. */
+    /**
+     * The default limit on the search states (configurations) of one partition. That many take some hundred megabytes.
+     */
     public static final int CONFIGURATIONS = 1_000_000;
 
     private LinearizabilityChecker() {}
 
-    /** Judges with a limit of {@link #CONFIGURATIONS}. */
+    /**
+     * Checks a history against a model, with the default limit of {@link #CONFIGURATIONS} search states per partition.
+     */
     public static <S extends @Nullable Object, I, O extends @Nullable Object> CheckResult<I, O> check(
             Model<S, I, O> model, History<I, O> history) {
         return check(model, history, CONFIGURATIONS);
     }
 
     /**
-     * Judges, and gives up a partition when so many configurations have been looked at. If one partition is wrong, the
-     * history is, whatever is known of the others.
+     * Checks a history against a model, and gives up on a partition after {@code maxConfigurations} search states. If
+     * any partition is not linearizable, neither is the history, even if the checker gave up on other partitions.
      */
     public static <S extends @Nullable Object, I, O extends @Nullable Object> CheckResult<I, O> check(
             Model<S, I, O> model, History<I, O> history, int maxConfigurations) {

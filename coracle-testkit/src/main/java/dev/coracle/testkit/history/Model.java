@@ -6,68 +6,77 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a history is compared with: an object that does one operation at a time, deterministically. There are models of a
- * {@link Register}, a {@link KeyValueMap}, an {@link AppendOnlyList} and a {@link Counter}; one of a state machine of
- * your own states again, in the simplest way, what its commands and queries do.
+ * The specification against which a history is checked: a deterministic object that runs one operation at a time.
+ * {@link Register}, {@link KeyValueMap}, {@link AppendOnlyList} and {@link Counter} are ready-made models. A model of
+ * your own state machine restates, as simply as possible, what its commands and queries do.
  *
- * <p>States and inputs are immutable, with {@code equals} and {@code hashCode} by value. Outputs are compared by {@code
- * equals}, so an array must be wrapped.
+ * <p>States and inputs must be immutable, and implement {@code equals} and {@code hashCode} by value. Outputs are
+ * compared by {@code equals}, so an array must be wrapped.
  *
- * @param <S> the states
- * @param <I> the inputs
- * @param <O> the outputs
+ * @param <S> the type of the states
+ * @param <I> the type of the operations' inputs
+ * @param <O> the type of the operations' outputs
  */
 public interface Model<S extends @Nullable Object, I, O extends @Nullable Object> {
-    /** What an operation does: the state behind it, and its output. An operation that only reads returns an equal state. */
+    /**
+     * The result of an operation: the state after it, and its output. A read returns a state equal to the one before.
+     */
     record Next<S extends @Nullable Object, O extends @Nullable Object>(S state, O output) {}
 
     /** The state before the first operation. */
     S initial();
 
-    /** Does one operation. Called very often, in any state that the history's inputs can lead to. */
+    /**
+     * Applies one operation to a state. The checker calls this very often, with any state that the inputs can lead to.
+     */
     Next<S, O> next(S state, I input);
 
     /**
-     * Which part of the object an input is about. Parts must be independent: operations on one neither see nor change
-     * another. Each part is checked alone, from {@link #initial} on, which is what makes long histories cheap to check.
+     * Returns the partition that an input concerns, such as its key. Partitions must be independent: an operation on
+     * one neither sees nor changes another. Each partition is checked alone, starting from {@link #initial}, which
+     * makes long histories cheap to check.
      */
     default Object partition(I input) {
         return "";
     }
 
     /**
-     * Tells operations that leave every state as it is, given that this was their output: reads, a compare-and-set that
-     * did not match, an update that was refused. Not knowing them (false) costs time only.
+     * Tells whether an operation with this output never changes the state. Examples are reads, a compare-and-set that
+     * did not match, and a refused update. Returning false is always correct, but makes the check slower.
      *
-     * @param output what the operation was answered with
+     * @param output the output that the client received
      */
     default boolean isRead(I input, O output) {
         return false;
     }
 
     /**
-     * Tells states that are dead ends, to make the search faster: given all outputs of a history's completed operations,
-     * the predicate is false for a state only if no order of operations that gives all these outputs passes through it.
-     * Without such knowledge every state is viable.
+     * Returns a predicate that lets the search skip dead ends. It may be false for a state only if no order of
+     * operations that gives all the {@code outputs} passes through that state. By default every state is accepted.
+     *
+     * @param outputs the outputs of all completed operations of the partition
      */
     default Predicate<S> viable(List<O> outputs) {
         return state -> true;
     }
 
     /**
-     * The state in which alone an operation can give an output, to make the search faster: that state is not left for ever
-     * while the operation still needs it. Empty if there is no such state, or it is not known.
+     * Returns the only state in which an operation can give this output, or an empty set if there is no such state or
+     * it is not known. This hint speeds up the search, which avoids leaving a state that an operation still needs.
      */
     default Set<S> onlyIn(I input, O output) {
         return Set.of();
     }
 
-    /** Whether an operation may change another state into this one. Asked of states that {@link #onlyIn} returned. */
+    /**
+     * Tells whether an operation can turn some other state into {@code state}. Called only for states from
+     * {@link #onlyIn}.
+     */
     default boolean mayMake(I input, S state) {
         return true;
     }
 
-    /** How a completed operation is shown. */
+    /** Returns the text that shows a completed operation in reports. */
     default String describe(I input, O output) {
         return input + " -> " + output;
     }

@@ -5,17 +5,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * One operation of a {@link History}, as its client saw it.
  *
- * @param <I> the inputs
- * @param <O> the outputs
- * @param id its number in the history, from 0
- * @param firstAttempt the id of the operation that this one tries again; its own id if it is none
- * @param client who called
- * @param replica for a stale read, which life of which member answers it; null for all others
- * @param input what was asked
- * @param outcome what the client may conclude
- * @param output what was answered; null unless the outcome is {@link Outcome#OK}, and perhaps then
- * @param call when it was called
- * @param end when it returned or the client stopped waiting; {@link Long#MAX_VALUE} while it waits
+ * @param <I> the type of the input
+ * @param <O> the type of the output
+ * @param id the operation's number in the history, counted from 0
+ * @param firstAttempt the id of the operation that this one retries, or its own id if it is no retry
+ * @param client the name of the client that called it
+ * @param replica for a stale read, the name of the replica that answers it; otherwise null
+ * @param input the request
+ * @param outcome whether the operation was done, as far as the client knows
+ * @param output the answer, which may be null; always null unless the outcome is {@link Outcome#OK}
+ * @param call the time of the call
+ * @param end the time at which it returned or the client stopped waiting; {@link Long#MAX_VALUE} until then
  */
 public record Operation<I, O extends @Nullable Object>(
         int id,

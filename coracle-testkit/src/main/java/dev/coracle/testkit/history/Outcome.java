@@ -1,11 +1,11 @@
 package dev.coracle.testkit.history;
 
-/** What a client may conclude about its operation. */
+/** Whether an operation was done, as far as its client knows. */
 public enum Outcome {
-    /** It was done, between the call and the return, and its output is known. */
+    /** The operation was done between its call and its return, and its output is known. */
     OK,
-    /** It was certainly not done, and never will be. */
+    /** The operation was certainly not done, and never will be. */
     FAILED,
-    /** It may have been done, may still be done at any time, or may never be: the caller timed out, or still waits. */
+    /** The client timed out or is still waiting. The operation may have been done, may be done later, or never. */
     UNKNOWN
 }

@@ -6,12 +6,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One value, null at first. A read's output is the value; a write has none (null); a compare-and-set's is whether the
- * value was the expected one, and was replaced.
+ * The model of a single value that is null at first. A read outputs the value, and a write outputs null. A
+ * compare-and-set outputs whether the value was the expected one and was replaced.
  *
- * @param <V> the values
+ * @param <V> the type of the value
  */
-@SuppressWarnings("NullAway") // it does not follow null through type arguments
+@SuppressWarnings("NullAway") // NullAway does not track null through type arguments.
 public final class Register<V> implements Model<@Nullable V, Register.Input<V>, @Nullable Object> {
     /** An operation on a register. */
     public sealed interface Input<V> {}
@@ -38,17 +38,17 @@ public final class Register<V> implements Model<@Nullable V, Register.Input<V>, 
         }
     }
 
-    /** Reads the value. */
+    /** Returns the operation that reads the value. */
     public static <V> Input<V> read() {
         return new Read<>();
     }
 
-    /** Replaces the value. */
+    /** Returns the operation that replaces the value. */
     public static <V> Input<V> write(@Nullable V value) {
         return new Write<>(value);
     }
 
-    /** Replaces the value if it is the expected one. */
+    /** Returns the operation that replaces the value if it equals {@code expected}. */
     public static <V> Input<V> compareAndSet(@Nullable V expected, @Nullable V value) {
         return new CompareAndSet<>(expected, value);
     }
@@ -76,7 +76,7 @@ public final class Register<V> implements Model<@Nullable V, Register.Input<V>, 
     }
 
     @Override
-    @SuppressWarnings({"unchecked", "NullAway"}) // a read's output is a value
+    @SuppressWarnings({"unchecked", "NullAway"}) // The output of a read is of type V.
     public Set<@Nullable V> onlyIn(Input<V> input, @Nullable Object output) {
         if (input instanceof CompareAndSet<V> cas) {
             return Boolean.TRUE.equals(output) ? Collections.singleton(cas.expected) : Set.of();

@@ -16,31 +16,31 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The search for an order: of all effects that are required, and any of those that are optional, such that each gives the
- * output that was seen, and none comes before another that had returned when it was called (Wing and Gong 1993, with the
- * memory of Lowe 2017: a configuration is looked at once, however it is reached).
+ * Searches for a linearization: an order of all required {@link Effect}s and some optional ones, in which each gives
+ * the output that was seen, and none comes before an effect that had returned when it was called. The algorithm is that
+ * of Wing and Gong (1993) with the memoization of Lowe (2017): each {@link Configuration} is examined once.
  *
- * <p>What keeps it short:
+ * <p>These rules keep the search short:
  *
  * <ul>
- *   <li>The next to be placed is the required effect that ended first (the configuration's rank); others go before it only
- *       when it needs them. Every order is a sequence of such steps.
- *   <li>A read that may come next and gives its output is placed at once: in any order that has it later it can be moved
- *       here.
- *   <li>Optional effects are tried last, and of those with equal inputs only the one called first. A configuration that has
- *       used more of them than an equal one is not looked at.
- *   <li>The configuration with the highest rank is continued first, and among those the one found first.
+ * <li>The required effect that ended first is placed next; its index is the configuration's <em>rank</em>. Other
+ * effects go before it only when it needs them. Every order can be built from such steps.
+ * <li>A read that may come next and gives its output is placed at once, because any order that has it later stays valid
+ * with the read moved here.
+ * <li>Optional effects are tried last. Among those with equal inputs, only the one called first is tried. A
+ * configuration is skipped if an equal one has used only a subset of its optional effects.
+ * <li>The configuration with the highest rank is continued first, and among those the one found first.
  * </ul>
  *
- * <p>A stale read is placed like any other, but its call does not count: only its return does, and that it does not come
- * before one of its replica that had returned when it was called.
+ * <p>A stale read may be placed before its call. It must still come before its return, and after those reads of the
+ * same replica that had returned when it was called.
  */
 final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     /** How a search ended. */
     enum Ending {
         ORDERED,
         IMPOSSIBLE,
-        /** The limit was reached before either was known. */
+        /** The search reached its limit before it found an order or proved that there is none. */
         LIMITED
     }
 
@@ -57,28 +57,30 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     private final Model<S, I, O> model;
     private final int maxConfigurations;
     private final Predicate<S> viable;
-    /** The required effects that need a state. */
+    /** For each state, the indexes of the required effects that can give their output only in that state. */
     private final Map<S, int[]> needing = new HashMap<>();
-    /** The effects that may make a state that is needed, by the numbers of {@link Configuration#steps}. */
+    /**
+     * For each state that an effect needs, the effects that can produce it, numbered as in {@link Configuration#steps}.
+     */
     private final Map<S, int[]> making = new HashMap<>();
-    /** For each rank the lowest call of required effects, except stale reads, from there on. */
+    /** At index i, the earliest call time among the required effects from i on, not counting stale reads. */
     private final long[] lowestCall;
-    /** For each rank those that may come before it, itself included; made when they are needed. */
+    /** At index i, the required effects that may be placed while effect i is the first unplaced one. Filled lazily. */
     private final int[] @Nullable [] mayComeNext;
-    /** Which of the required effects have no effect. */
+    /** For each required effect, whether it leaves the state unchanged. */
     private final boolean[] isRead;
-    /** The reads of each replica by their ends. */
+    /** For each replica, the indexes of its stale reads, sorted by their end times. */
     private final int[][] replicas;
-    /** For each of {@link #replicas} the lowest call of its reads from there on. */
+    /** For each replica and each of its stale reads, the earliest call time among that read and the later ones. */
     private final long[][] lowestReadCall;
-    /** For each optional effect the one before it with an equal input, or -1. */
-    private final int[] twins;
+    /** For each optional effect, the index of the previous optional effect with an equal input, or -1. */
+    private final int[] previousWithEqualInput;
 
     private final Map<Configuration<S>, Configuration<S>> visited = new LinkedHashMap<>();
-    /** By rank, those that wait for their stages up to {@link #REQUIRED}. */
+    /** By rank, the configurations whose successors by a required effect have yet to be examined. */
     private final List<ArrayDeque<Configuration<S>>> waiting = new ArrayList<>();
-    /** By rank, those that wait for {@link #OPTIONAL}. */
-    private final List<ArrayDeque<Configuration<S>>> waitingLonger = new ArrayList<>();
+    /** By rank, the configurations for which only the successors by an optional effect have yet to be examined. */
+    private final List<ArrayDeque<Configuration<S>>> waitingForOptional = new ArrayList<>();
 
     private int highest;
     private int configurations;
@@ -121,10 +123,10 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
         for (int replica = 0; replica < replicas.length; replica++) {
             lowestReadCall[replica] = lowestCalls(replicas[replica]);
         }
-        twins = twins();
+        previousWithEqualInput = previousWithEqualInput();
     }
 
-    @SuppressWarnings("NullAway") // the output of a completed operation is null only if O allows it
+    @SuppressWarnings("NullAway") // A completed operation's output is null only if O allows null.
     private static <O extends @Nullable Object> O output(Effect<?, O> effect) {
         return effect.representative().output();
     }
@@ -157,7 +159,7 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
         return lowest;
     }
 
-    private int[] twins() {
+    private int[] previousWithEqualInput() {
         Map<I, Integer> last = new HashMap<>();
         int[] result = new int[options.size()];
         for (int option = 0; option < result.length; option++) {
@@ -167,32 +169,32 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
         return result;
     }
 
-    /** Looks for an order. */
+    /** Searches until the first valid order is found, none is left to try, or the limit is reached. */
     Ending run() {
         return run(false);
     }
 
-    /** Looks at all ways, for {@link #statesUntil}. */
-    Ending runThrough() {
+    /** Searches on after the first valid order, so that {@link #statesUntil} knows all reachable states. */
+    Ending runExhaustively() {
         return run(true);
     }
 
-    private Ending run(boolean isThrough) {
+    private Ending run(boolean exhaustive) {
         for (int rank = 0; rank <= required.size(); rank++) {
             waiting.add(new ArrayDeque<>(1));
-            waitingLonger.add(new ArrayDeque<>(1));
+            waitingForOptional.add(new ArrayDeque<>(1));
         }
         for (S start : starts) {
             if (viable.test(start)) {
                 found(new Step(start));
             }
         }
-        while (highest >= 0 && (isThrough || !isOrdered())) {
+        while (highest >= 0 && (exhaustive || !isOrdered())) {
             if (configurations > maxConfigurations) {
                 return Ending.LIMITED;
             }
             Configuration<S> next = waiting.get(highest).poll();
-            next = next == null ? waitingLonger.get(highest).poll() : next;
+            next = next == null ? waitingForOptional.get(highest).poll() : next;
             if (next == null) {
                 highest--;
             } else if (next.rank < required.size()) {
@@ -206,11 +208,11 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
         return furthest != null && furthest.rank == required.size();
     }
 
-    /** Looks at a stage of a configuration's successors, and leaves it waiting for the next stage. */
+    /** Examines the next group of a configuration's successors, and queues the configuration again if groups remain. */
     private void follow(Configuration<S> from) {
         int stage = from.stage++;
         if (stage < OPTIONAL) {
-            (stage < REQUIRED ? waiting : waitingLonger).get(from.rank).add(from);
+            (stage < REQUIRED ? waiting : waitingForOptional).get(from.rank).add(from);
         }
         switch (stage) {
             case TARGET -> placeRequired(from, from.rank);
@@ -241,7 +243,8 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     private void placeOptions(Configuration<S> from) {
         long end = required.get(from.rank).end;
         for (int option = 0; option < options.size() && options.get(option).call <= end; option++) {
-            if (from.isUsed(option) || (twins[option] >= 0 && !from.isUsed(twins[option]))) {
+            if (from.isUsed(option)
+                    || (previousWithEqualInput[option] >= 0 && !from.isUsed(previousWithEqualInput[option]))) {
                 continue;
             }
             S state = next(from.state, options.get(option)).state();
@@ -262,13 +265,19 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
         return viable.test(state) && (Objects.equals(state, from.state) || mayBeLeft(from, placed));
     }
 
-    /** Whether a state may be left by what is placed next: no other effect needs it, or there is one to make it again. */
+    /**
+     * Tells whether the effect {@code placed} may change the current state. It may if no unplaced effect needs that
+     * state, or if an unplaced effect can produce the state again.
+     */
     private boolean mayBeLeft(Configuration<S> from, int placed) {
         return !hasAnother(needing.getOrDefault(from.state, NONE), from, placed)
                 || hasAnother(making.computeIfAbsent(from.state, this::making), from, placed);
     }
 
-    /** Whether one of {@code effects} is to be placed besides {@code placed}; looked for where it is likely, at the end. */
+    /**
+     * Tells whether {@code effects} has an unplaced effect other than {@code placed}. It scans from the end, where one
+     * is likeliest.
+     */
     private boolean hasAnother(int[] effects, Configuration<S> from, int placed) {
         for (int at = effects.length - 1; at >= 0; at--) {
             if (effects[at] != placed && !isPlaced(from, effects[at])) {
@@ -296,15 +305,15 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     private void found(Step step) {
         step.placeReads();
         Configuration<S> found = step.finish();
-        Configuration<S> alike = visited.get(found);
-        for (Configuration<S> other = alike; other != null; other = other.alike) {
-            if (other.leavesAsMuchAs(found)) {
+        Configuration<S> earlierEqual = visited.get(found);
+        for (Configuration<S> other = earlierEqual; other != null; other = other.earlierEqual) {
+            if (other.dominates(found)) {
                 other.fromRank = Math.min(other.fromRank, found.fromRank);
                 return;
             }
         }
-        found.alike = alike;
-        // The key stays the first of them, which is equal.
+        found.earlierEqual = earlierEqual;
+        // If an equal configuration is already in the map, that one stays the key, and only the value is replaced.
         visited.put(found, found);
         configurations++;
         waiting.get(found.rank).add(found);
@@ -314,7 +323,10 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
         }
     }
 
-    /** The required effects that may be placed while that of {@code rank} is the first that is not, except stale reads. */
+    /**
+     * Returns the required effects, except stale reads, that may be placed while effect {@code rank} is the first
+     * unplaced one.
+     */
     private int[] mayComeNext(int rank) {
         int[] known = mayComeNext[rank];
         if (known == null) {
@@ -333,7 +345,7 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
         return known;
     }
 
-    /** A configuration in the making. */
+    /** A mutable builder for the next {@link Configuration}. */
     private final class Step {
         private final @Nullable Configuration<S> from;
         private final S state;
@@ -341,7 +353,7 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
         private int rank;
         private long[] placed;
         private long[] used;
-        private int[] heads;
+        private int[] nextStaleReads;
         private int[] order = new int[4];
         private int count;
 
@@ -351,7 +363,7 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
             this.base = 0;
             this.placed = new long[1];
             this.used = new long[0];
-            this.heads = new int[replicas.length];
+            this.nextStaleReads = new int[replicas.length];
         }
 
         Step(Configuration<S> from, S state) {
@@ -361,7 +373,7 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
             this.rank = from.rank;
             this.placed = from.placed.clone();
             this.used = from.used;
-            this.heads = from.heads.clone();
+            this.nextStaleReads = from.nextStaleReads.clone();
         }
 
         void place(int effect) {
@@ -403,17 +415,19 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
 
         private void placeStaleReads(int replica) {
             int[] reads = replicas[replica];
-            if (heads[replica] == reads.length) {
+            if (nextStaleReads[replica] == reads.length) {
                 return;
             }
-            long end = required.get(reads[heads[replica]]).end;
-            for (int read = heads[replica]; read < reads.length && lowestReadCall[replica][read] <= end; read++) {
+            long end = required.get(reads[nextStaleReads[replica]]).end;
+            for (int read = nextStaleReads[replica];
+                    read < reads.length && lowestReadCall[replica][read] <= end;
+                    read++) {
                 if (required.get(reads[read]).call <= end) {
                     placeIfRead(reads[read]);
                 }
             }
-            while (heads[replica] < reads.length && isPlaced(reads[heads[replica]])) {
-                heads[replica]++;
+            while (nextStaleReads[replica] < reads.length && isPlaced(reads[nextStaleReads[replica]])) {
+                nextStaleReads[replica]++;
             }
         }
 
@@ -430,27 +444,29 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
         Configuration<S> finish() {
             long[] compact = Bits.trimmed(placed, (rank - base) / Long.SIZE);
             return new Configuration<>(
-                    rank, compact, Bits.trimmed(used, 0), heads, state, from, Arrays.copyOf(order, count));
+                    rank, compact, Bits.trimmed(used, 0), nextStaleReads, state, from, Arrays.copyOf(order, count));
         }
     }
 
-    /** How many configurations were looked at. */
+    /** Returns how many configurations the search has examined. */
     int configurations() {
         return configurations;
     }
 
-    /** How often the model was asked. */
+    /** Returns how often the search has applied an operation to the model. */
     long steps() {
         return steps;
     }
 
-    /** The first of the configurations with the highest rank; null if there was no viable start. */
+    /** Returns the first configuration that reached the highest rank, or null if no starting state was viable. */
     @Nullable
     Configuration<S> furthest() {
         return furthest;
     }
 
-    /** The effects placed on the way to {@link #furthest}: all that are required if the search ended with an order. */
+    /**
+     * Returns the effects on the path to {@link #furthest}. If the search succeeded, this is a complete linearization.
+     */
     List<Effect<I, O>> order() {
         ArrayDeque<Configuration<S>> way = new ArrayDeque<>();
         for (Configuration<S> at = furthest; at != null; at = at.parent) {
@@ -466,14 +482,14 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     }
 
     /**
-     * All states on the ways that were looked at, until the required effects up to {@code rank} were placed. Only if the
-     * search went through all ways, or got further and found no order, there can be no others.
+     * Returns the states that the search passed through until it had placed the required effects up to {@code rank}.
+     * The set is complete only if the search tried all paths, or got beyond that rank and found no order.
      */
     Set<S> statesUntil(int rank) {
         return states(configuration -> configuration.fromRank <= rank);
     }
 
-    /** Those of them that were behind the last of these effects. */
+    /** Returns the states that the search reached just after it had placed the required effects up to {@code rank}. */
     Set<S> statesAt(int rank) {
         return states(configuration -> configuration.fromRank <= rank && configuration.rank > rank);
     }
@@ -481,7 +497,7 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     private Set<S> states(Predicate<Configuration<S>> isMeant) {
         Set<S> states = new LinkedHashSet<>();
         for (Configuration<S> newest : visited.values()) {
-            for (Configuration<S> at = newest; at != null; at = at.alike) {
+            for (Configuration<S> at = newest; at != null; at = at.earlierEqual) {
                 if (isMeant.test(at)) {
                     states.add(at.state);
                 }

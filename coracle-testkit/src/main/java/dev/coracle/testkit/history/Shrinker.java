@@ -11,16 +11,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks for the smallest part of a history that is wrong by itself; {@link WrongPart} says what that means. Every step
- * makes the claim stronger and is taken only if a search finds that it still holds:
+ * Reduces a history that is not linearizable to a small part that is wrong by itself, as {@link WrongPart} defines it.
+ * Each reduction is kept only if a search proves that the remaining part still has no valid order:
  *
  * <ol>
- *   <li>End earlier. What was called before the new end and returned after it becomes optional.
- *   <li>Begin later, from any state that the history can have had until then. What was called before the new beginning and
- *       returned after it becomes optional, since it may be in that state; stale reads that such a state answers are left
- *       out, since they may have seen it.
- *   <li>Make operations optional, many at a time and then one at a time. An order of the whole would still be an order of
- *       the rest, so it is safe for writes as well as for reads; to leave a write out altogether is not.
+ * <li>End earlier. Operations that span the new end become optional.
+ * <li>Begin later, from any state that the history can have reached by then. Operations that span the new beginning
+ * become optional, because that state may include them. Stale reads that such a state answers are left out, because
+ * they may have seen it.
+ * <li>Make operations optional, first many at a time and then one at a time. A valid order of the whole would still be
+ * valid, so this is safe for writes as well as for reads. Removing a write altogether would not be safe.
  * </ol>
  */
 final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> {
@@ -30,20 +30,20 @@ final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> 
 
     private final Model<S, I, O> model;
     private final Search<S, I, O> whole;
-    /** A part that takes much more to be proved than the whole took is not worth it. */
+    /**
+     * The limit of each trial search. A smaller part is not worth a much longer search than the whole history needed.
+     */
     private final int configurationsPerTrial;
 
     private final long maxSteps;
     private long stepsLeft;
 
-    /** The search that proved the smallest part so far impossible. */
+    /** The search that proved that the smallest part so far has no valid order. */
     private Search<S, I, O> proof;
-    /** What had ended by this time is in the states. */
+    /** The time at which the current part begins. Operations that ended by then are included in its starting states. */
     private long since = Long.MIN_VALUE;
 
-    /**
-     * @param whole a search that ended without an order
-     */
+    /** Creates a shrinker for the search {@code whole}, which must have proved that there is no valid order. */
     Shrinker(Model<S, I, O> model, Search<S, I, O> whole) {
         this.model = model;
         this.whole = whole;
@@ -63,8 +63,8 @@ final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> 
     private void endEarlier() {
         int last = whole.required.size() - 1;
         Configuration<S> furthest = whole.furthest();
-        // The search gets no further than the operation that completes the wrong part, unless what ends later told it
-        // before.
+        // The wrong part usually ends with the operation at which the search got stuck. It ends later if a later
+        // operation made the search prune early.
         int low = furthest == null ? 0 : furthest.rank;
         for (int end = low; low < last; end = (low + last) / 2) {
             Search<S, I, O> prefix = until(end, configurationsPerTrial);
@@ -77,7 +77,10 @@ final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> 
         }
     }
 
-    /** A search of what had happened, or may have happened, when the required effect {@code end} returned. */
+    /**
+     * Returns a search of the history up to the return of the required effect {@code end}. Effects that are still open
+     * then are optional.
+     */
     private Search<S, I, O> until(int end, int configurations) {
         List<Effect<I, O>> options = Stream.concat(
                         whole.options.stream(), whole.required.stream().skip(end + 1L))
@@ -87,9 +90,9 @@ final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> 
     }
 
     /**
-     * Tries beginnings further and further back. A part that is wrong from every state there had been, whatever the rest
-     * of the history did, needs no trust in what the state was. If none is found, one that is wrong from the states in
-     * which all of the history was possible just there.
+     * Tries to drop the beginning of the wrong part, starting with the shortest remainder. It prefers a part that is
+     * wrong from every state that had occurred until then, because that claim does not depend on the rest of the
+     * history. Otherwise it takes a part that is wrong from the states that the whole history allows at that point.
      */
     private void beginLater() {
         Search<S, I, O> all = proof;
@@ -122,7 +125,7 @@ final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> 
 
     private boolean tryFromAllStates(Search<S, I, O> all, int before) {
         Search<S, I, O> past = until(before, CONFIGURATIONS_PER_TRIAL);
-        Search.Ending ending = past.runThrough();
+        Search.Ending ending = past.runExhaustively();
         stepsLeft -= past.steps();
         if (ending == Search.Ending.LIMITED) {
             return false;
@@ -132,10 +135,11 @@ final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> 
     }
 
     /**
-     * Tries the part of {@code all} after its required effect {@code before}.
+     * Tests whether the part of {@code all} after the required effect {@code before} is wrong by itself, and keeps it
+     * if so.
      *
-     * @param until the states that there had been until then
-     * @param starts those that there may have been just then
+     * @param until the states that can have occurred before the part
+     * @param starts the states in which the part can begin
      */
     private boolean tryToBegin(Search<S, I, O> all, int before, Set<S> until, Set<S> starts) {
         long time = all.required.get(before).end;
@@ -162,7 +166,9 @@ final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> 
         return false;
     }
 
-    /** Whether a trial finds that there is no order; the part is kept then. */
+    /**
+     * Tells whether a search proves that these effects have no valid order. If so, they become the current wrong part.
+     */
     private boolean isWrong(List<Effect<I, O>> required, List<Effect<I, O>> options, Collection<S> starts) {
         if (required.isEmpty() || stepsLeft < 0) {
             return false;
@@ -233,11 +239,12 @@ final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> 
                 + ".";
     }
 
-    /** How far an order gets; empty if none of the states can be before any. */
+    /** Describes the longest order that the search can build, and why it ends. Empty if no starting state is viable. */
     private List<String> furthest() {
-        // A way that ends since an operation to come needs the state does not show why.
+        // Search without the hints of Model.onlyIn: a path that they prune early would not show the reader why it
+        // fails.
         Search<S, I, O> shown =
-                new Search<>(withoutNeeds(), proof.required, proof.options, proof.starts, configurationsPerTrial);
+                new Search<>(withoutHints(), proof.required, proof.options, proof.starts, configurationsPerTrial);
         if (shown.run() == Search.Ending.LIMITED) {
             shown = proof;
         }
@@ -262,7 +269,7 @@ final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> 
                         : "the answer there is " + Labels.shortened(answer) + "."));
     }
 
-    private Model<S, I, O> withoutNeeds() {
+    private Model<S, I, O> withoutHints() {
         return new Model<>() {
             @Override
             public S initial() {

@@ -1,11 +1,11 @@
 package dev.coracle.testkit.history;
 
-/** What {@link LinearizabilityChecker} found. */
+/** Whether {@link LinearizabilityChecker} found a history to be linearizable. */
 public enum Verdict {
     /** There is an order of the operations that explains all outputs. */
     LINEARIZABLE,
-    /** There is none. */
+    /** No order of the operations explains all outputs. */
     NOT_LINEARIZABLE,
-    /** The limit of configurations was reached first: nothing is known. */
+    /** The search reached its limit, so it is not known whether the history is linearizable. */
     GAVE_UP
 }

@@ -7,17 +7,17 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A part of a history that is wrong by itself. What is guaranteed: take any state that the history can have had before the
- * part (the text says which, or how many there are), and let every operation that is not in the part and had not ended
- * before it take effect at any time after its call, or never. The operations of the part still have no order. So a write
- * is left out only if nothing that it may have done would help. Of an operation that was tried again the part has all
- * attempts.
+ * A part of a history that is not linearizable by itself. Its operations have no valid order, even if the part starts
+ * in any state that the history can have had before it, and even if every other operation that had not ended by then
+ * may take effect at any time after its call, or never. So a write is left out of the part only if none of its possible
+ * effects would help. The part contains all attempts of a retried operation, and its text names or counts the starting
+ * states.
  *
- * <p>The part is small: if it is found within a bounded number of steps, none of its operations
- * can be left out. It is not always the smallest of all there are.
+ * <p>The part is small: unless the reduction ran out of steps, none of its operations can be left out. It is not always
+ * the smallest possible part.
  *
- * @param <I> the inputs
- * @param <O> the outputs
+ * @param <I> the type of the operations' inputs
+ * @param <O> the type of the operations' outputs
  */
 public final class WrongPart<I, O extends @Nullable Object> {
     private final Object partition;
@@ -42,22 +42,24 @@ public final class WrongPart<I, O extends @Nullable Object> {
         this.labels = labels;
     }
 
-    /** The partition that it is of, as {@link Model#partition} names it. */
+    /** Returns the partition to which this part belongs, as {@link Model#partition} names it. */
     public Object partition() {
         return partition;
     }
 
-    /** The operations that have no order, by their calls. */
+    /** Returns the operations that have no valid order, sorted by their call times. */
     public List<Operation<I, O>> operations() {
         return operations;
     }
 
-    /** All operations of the partition. */
+    /** Returns all operations of the partition, including those outside this part. */
     List<Operation<I, O>> all() {
         return all;
     }
 
-    /** What had ended by this time is in the states that were before the part. */
+    /**
+     * Returns the time at which this part begins. Operations that ended by then are included in its starting states.
+     */
     long since() {
         return since;
     }
@@ -68,7 +70,10 @@ public final class WrongPart<I, O extends @Nullable Object> {
         return "not linearizable: " + what + " enough";
     }
 
-    /** What was before, how far an order gets, and what would explain the rest. */
+    /**
+     * Returns sentences on the starting states, on the longest valid order, and on failed operations that would explain
+     * the outputs.
+     */
     List<String> explanation() {
         return explanation;
     }
@@ -77,7 +82,9 @@ public final class WrongPart<I, O extends @Nullable Object> {
         return labels.apply(operation);
     }
 
-    /** A text with a line for each operation: who, when, drawn beside the others, and what. */
+    /**
+     * Describes the part, with a line for each operation that shows its client, its times, a timeline and its label.
+     */
     @Override
     public String toString() {
         TreeSet<Long> times = new TreeSet<>();

@@ -1,7 +1,8 @@
 /**
- * Are the answers that clients got from a replicated object such as one object could have given, operation by operation?
- * Record what they called and what came back in a {@link dev.coracle.testkit.history.History}, say what the object does in
- * a {@link dev.coracle.testkit.history.Model}, and let {@link dev.coracle.testkit.history.LinearizabilityChecker} judge:
+ * Checks that the answers of a replicated object are linearizable: a single object that runs one operation at a time
+ * could have given them. Record the calls and answers in a {@link dev.coracle.testkit.history.History}, specify the
+ * object in a {@link dev.coracle.testkit.history.Model}, and pass both to {@link
+ * dev.coracle.testkit.history.LinearizabilityChecker}:
  *
  * <pre>{@code
  * History<Register.Input<String>, Object> history = new History<>();
@@ -26,9 +27,9 @@
  * The furthest that any gets: from null, write a -> ok, then not read -> null, since the answer there is a.
  * }</pre>
  *
- * <p>{@link dev.coracle.testkit.history.HistoryPicture} draws it as a page, with what else went on at the time.
+ * <p>{@link dev.coracle.testkit.history.HistoryPicture} draws the wrong part and concurrent operations as HTML.
  *
- * <p>There is no clock, thread or chance here: the same history gets the same answer, in any JVM.
+ * <p>The checker uses no clock, thread or randomness, so the same history gets the same result in any JVM.
  */
 @NullMarked
 package dev.coracle.testkit.history;

@@ -11,7 +11,6 @@ import dev.coracle.RaftListener;
 import dev.coracle.StateMachine;
 import dev.coracle.raft.Check;
 import dev.coracle.testkit.Fault;
-import dev.coracle.testkit.Simulation;
 import dev.coracle.testkit.Workload;
 import dev.coracle.testkit.internal.base.BugError;
 import dev.coracle.testkit.internal.base.BugException;
@@ -39,11 +38,15 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The application that the members of a {@link Simulation} run: a workload's state machine behind numbered requests. Its
- * queries, checks, codecs and listeners throw at random on a host with {@link Fault#APPLICATION_THROWS}.
+ * The application that the members of a {@code Simulation} run. It wraps a workload's state machine and gives each
+ * request a number. On a host with {@link Fault#APPLICATION_THROWS}, its queries, checks, codecs and listeners throw at
+ * random.
  */
 public final class Application<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
-    /** Precedes the index of the last command in each snapshot, so that it is found without the product's readers. */
+    /**
+     * Precedes the index of the last command in each snapshot, so that a check finds the index without parsing the
+     * file.
+     */
     private static final String MARKER = "<last command at>";
 
     private final Workload<C, R, S> workload;
@@ -53,19 +56,19 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
     private final Codec<Numbered<C>> commands;
     private final Codec<Numbered<R>> results;
 
-    /** Whether the command check may refuse a command that is applied already, as a check for duplicate keys does. */
+    /** Whether the command check may refuse a command that was already applied, as a check for duplicate keys would. */
     private final boolean refusesDuplicates;
 
     private final Map<Integer, Function<? super S, ? extends R>> queries = new HashMap<>();
 
     private final Map<Integer, Consumer<Host>> emptyQueries = new HashMap<>();
 
-    /** The requests whose results no member can encode. */
+    /** The numbers of the requests whose results no member can encode. */
     private final BitSet unencodable = new BitSet();
-    /** The requests for which {@code apply} throws. */
+    /** The numbers of the requests for which {@code apply} throws. */
     private final BitSet throwing = new BitSet();
 
-    /** The index of the last command that any process on a host has applied. */
+    /** For each host, the highest index of a command that any of its processes has applied. */
     private final Map<Host, Long> reached = new HashMap<>();
 
     private Consumer<Host> atQuery = host -> {};
@@ -93,12 +96,18 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
         atQuery = observer;
     }
 
-    /** Makes the machine of a member; {@code adapter} returns what gets the commands of the workload's machine. */
+    /**
+     * Creates a member's state machine. {@code adapter} may wrap the workload's machine, and the wrapper gets the
+     * commands.
+     */
     public Machine newMachine(Host host, UnaryOperator<StateMachine<C, R>> adapter) {
         return new Machine(host, adapter);
     }
 
-    /** Numbers an action that is sent by way of a host. */
+    /**
+     * Turns an action into a numbered request. The faults of the host {@code asked} decide whether the request will
+     * throw.
+     */
     public Numbered<C> request(Workload.Action<C, R, S> action, Host asked) {
         int number = ++requests;
         releases.assign(number, true);
@@ -111,13 +120,13 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
         return new Numbered<>(number, action.command());
     }
 
-    /** A command that goes through the log and leaves the workload's state as it is. */
+    /** Returns a command that goes through the log but does not change the workload's state. */
     public Numbered<C> emptyWrite() {
         releases.assign(++requests, false);
         return new Numbered<>(requests, null);
     }
 
-    /** A query that does not look at the workload's state, and runs some code on the host that answers it. */
+    /** Returns a query that ignores the workload's state, and instead runs {@code code} on the host that answers it. */
     public Numbered<C> emptyQuery(Consumer<Host> code) {
         emptyQueries.put(++requests, code);
         return new Numbered<>(requests, null);
@@ -131,24 +140,27 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
         return reached.getOrDefault(host, 0L);
     }
 
-    /** The index of the last command in the state that a backup holds; 0 if it holds none. */
+    /** Returns the index of the last command that a backup contains, or 0 if it contains none. */
     public static long lastIndexIn(byte[] backup) {
         String text = new String(backup, StandardCharsets.ISO_8859_1);
         long last = 0;
-        // The tables of a checkpoint hold older states too.
+        // The tables of a checkpoint also contain older states, so take the highest index.
         for (int at = text.indexOf(MARKER); at >= 0; at = text.indexOf(MARKER, at + 1)) {
             last = Math.max(last, ByteBuffer.wrap(backup).getLong(at + MARKER.length()));
         }
         return last;
     }
 
-    /** A member's state machine with its own type. */
+    /** Casts a member's state machine to its actual type. */
     @SuppressWarnings("unchecked") // All members' machines come from newMachine.
     public Machine machine(StateMachine<Numbered<C>, Numbered<R>> ofMember) {
         return (Machine) ofMember;
     }
 
-    /** Configures the member on a host. */
+    /**
+     * Returns the builder of the member on a host, with this application's codecs, versions, command check and
+     * listener.
+     */
     public RaftBuilder<Numbered<C>, Numbered<R>, StateMachine<Numbered<C>, Numbered<R>>> builder(
             Host host, StateMachine<Numbered<C>, Numbered<R>> machine) {
         return Raft.builder(
@@ -167,7 +179,7 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
     }
 
     private Numbered<C> decode(Host host, byte[] bytes) {
-        // A member that cannot decode a committed command stops, as it should.
+        // Do not throw while applying: a member that cannot decode a committed command rightly stops.
         SimProcess process = host.process();
         if (process != null && !process.isApplying()) {
             maybeThrow(host);
@@ -177,7 +189,7 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
 
     private byte[] encode(Numbered<R> result) {
         if (unencodable.get(result.number())) {
-            // Alike on all members, whose tables of sessions record it.
+            // All members must throw the same, because they record the failure in their replicated tables of sessions.
             throwSomething(result.number());
         }
         return results.encode(result);
@@ -204,7 +216,7 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
         }
     }
 
-    /** The state machine of one run of a member. */
+    /** The state machine of a member, from one start of that member to its end. */
     public final class Machine implements QueryableStateMachine<Numbered<C>, Numbered<R>> {
         private final S state = workload.newMachine();
         private final StateMachine<C, R> applied;
@@ -216,7 +228,7 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
             this.applied = adapter.apply(state);
         }
 
-        /** The index of the last command in this state. */
+        /** Returns the log index of the last command that this state includes. */
         public long lastIndex() {
             return lastIndex;
         }

@@ -15,9 +15,12 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** The {@link TableMachine}s of a processes: which hosts run one, what they have done, and what holds between them. */
+/**
+ * Creates the {@link TableMachine}s of one cluster, counts their checkpoints, and checks how the members use them. It
+ * also knows which hosts still keep their state on the heap.
+ */
 public final class DiskMachines {
-    /** How a member begins to say that a file is missing or damaged. */
+    /** The beginning of the message with which a member reports a missing or damaged file of a checkpoint. */
     public static final String DAMAGE = "the checkpoint's file /";
 
     private final Processes processes;
@@ -26,7 +29,7 @@ public final class DiskMachines {
     private final boolean hasDigests;
     private final TableMachine.Mistake mistake;
 
-    /** The machine of each host's last run, unless that was on the heap. */
+    /** The state machine of each host's latest process. A host whose latest process ran on the heap has no entry. */
     private final Map<Host, TableMachine<?, ?>> machines = new HashMap<>();
 
     private boolean startsOnHeap;
@@ -45,7 +48,9 @@ public final class DiskMachines {
         this.startsOnHeap = comesFromHeap;
     }
 
-    /** Tells whether the first members are on the heap, so that all machines implement snapshots. */
+    /**
+     * Tells whether the cluster begins on the heap. If so, the machines on disk must also support ordinary snapshots.
+     */
     public boolean comesFromHeap() {
         return comesFromHeap;
     }
@@ -62,12 +67,12 @@ public final class DiskMachines {
         return compacts;
     }
 
-    /** Keeps all tables from now on, so that a damaged one stays in use. */
+    /** Stops the compaction of tables, so that a damaged table stays in use. */
     public void stopCompactions() {
         compacts = false;
     }
 
-    /** Sets where the members that start from now on keep their state. */
+    /** Sets whether members that start from now on keep their state on the heap or on disk. */
     public void setStartsOnHeap(boolean value) {
         startsOnHeap = value;
     }
@@ -80,7 +85,7 @@ public final class DiskMachines {
         return new SeedReport.Checkpoints(taken, sent, installed, startedFrom);
     }
 
-    /** Returns the machine that gets the commands in a new process. */
+    /** Returns the state machine for a new process: {@code machine} itself on the heap, or else a wrapper on disk. */
     public <C, R extends @Nullable Object> StateMachine<C, R> observe(
             SimProcess process, StateMachineChecker<C, R>.CheckedMachine machine) {
         Host host = process.host();
@@ -106,7 +111,10 @@ public final class DiskMachines {
         }
     }
 
-    /** Queries bypass the {@link TableMachine}. */
+    /**
+     * Checks that a host's machine is open during a query. Queries bypass the {@link TableMachine}, so it cannot check
+     * this.
+     */
     public void onQuery(Host host) {
         TableMachine<?, ?> machine = machines.get(host);
         if (machine != null) {
@@ -114,7 +122,9 @@ public final class DiskMachines {
         }
     }
 
-    /** A member has started, or has received a snapshot. */
+    /**
+     * Checks that a member on the heap has no checkpoint. Called when a member has started or has received a snapshot.
+     */
     public void requireNoCheckpointOnHeap(int host) {
         if (runsOnHeap(host) && holdsCheckpoint(host)) {
             violated(Invariant.NO_CHECKPOINT_ON_HEAP, "host " + host + " has a checkpoint and a machine on the heap");
@@ -128,7 +138,9 @@ public final class DiskMachines {
         }
     }
 
-    /** A member has stopped by itself or was closed, or its start has failed. */
+    /**
+     * Checks that a host's machine was closed. Called when its member has stopped, was closed or has failed to start.
+     */
     public void onStopped(Host host) {
         TableMachine<?, ?> machine = machines.get(host);
         if (machine != null) {
@@ -144,7 +156,7 @@ public final class DiskMachines {
         return name.endsWith(".snap");
     }
 
-    /** Tells whether the newest snapshot of a host lists files. */
+    /** Tells whether the newest snapshot on a host is a checkpoint, that is, whether it lists files. */
     public boolean holdsCheckpoint(int host) {
         SimDisk disk = processes.host(host).disk();
         return disk.durableNames(MemberFiles.SNAPSHOTS).stream()

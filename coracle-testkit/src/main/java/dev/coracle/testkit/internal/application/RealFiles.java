@@ -28,12 +28,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs an application's {@link DiskStateMachine}s, which need real files, in a temporary directory.
  *
- * <p>The files stay outside of the simulated world, since an engine's bytes differ from run to run and would change the
- * seed's timing. A member sees a machine on the heap, whose snapshot holds the number of commands and the digest. That number
- * names a checkpoint here, made by the first machine that was asked for it.
+ * <p>The files stay outside of the simulation, because a storage engine's bytes differ from run to run and would change
+ * a seed's timing. The member sees a state machine on the heap, whose snapshot holds only the number of applied
+ * commands and the digest. That number identifies a real checkpoint in this class, which the first machine to take that
+ * snapshot created.
  */
 public final class RealFiles implements AutoCloseable {
-    /** A checkpoint's directory, and the checksum that each of its files had at first. */
+    /** A checkpoint's directory, and the checksum that each of its files had when the checkpoint was taken. */
     private record Checkpoint(Path directory, Map<String, Long> files) {
         static final Checkpoint EMPTY = new Checkpoint(Path.of(""), Map.of());
 
@@ -51,7 +52,10 @@ public final class RealFiles implements AutoCloseable {
     private @Nullable Path root;
     private int directories;
 
-    /** Returns a machine that is open for as long as a new process lives. */
+    /**
+     * Wraps a machine on disk as a machine on the heap. The machine is opened in {@code process}, and closed when that
+     * ends.
+     */
     public <C, R extends @Nullable Object> StateMachine<C, R> adapt(
             DiskStateMachine<C, R> machine, SimProcess process) {
         Adapter<C, R> adapter = new Adapter<>(machine);
@@ -60,7 +64,7 @@ public final class RealFiles implements AutoCloseable {
         return adapter;
     }
 
-    /** Removes all files. The processes must have ended. */
+    /** Deletes the temporary directory. All simulated processes must have ended. */
     @Override
     public void close() {
         try {
@@ -103,7 +107,7 @@ public final class RealFiles implements AutoCloseable {
     private final class Adapter<C, R extends @Nullable Object> implements StateMachine<C, R> {
         private final DiskStateMachine<C, R> machine;
 
-        /** Null while the machine is closed. */
+        /** The directory in which the machine is open; null while the machine is closed. */
         private @Nullable Path directory;
 
         private Checkpoint origin = Checkpoint.EMPTY;
@@ -138,7 +142,7 @@ public final class RealFiles implements AutoCloseable {
                     new DataOutputStream(out).writeLong(digest);
                 };
             } catch (Exception e) {
-                // As in production, this fails only the snapshot.
+                // As in production, a failed checkpoint fails only the snapshot, and the member goes on.
                 return out -> {
                     throw new IOException("the checkpoint after command " + pinned + " has failed: " + e, e);
                 };
@@ -174,7 +178,7 @@ public final class RealFiles implements AutoCloseable {
             }
         }
 
-        /** Closes the machine if it is open, and opens it on a checkpoint if there is one. */
+        /** Closes the machine if it is open. Then opens it on a copy of {@code checkpoint}, unless that is null. */
         void switchTo(@Nullable Checkpoint checkpoint) {
             try {
                 Path old = directory;

@@ -7,14 +7,15 @@ import java.nio.charset.StandardCharsets;
 import java.util.TreeMap;
 
 /**
- * Registers, counters and append-only lists by their keys, in texts: {@code put k v}, {@code cas k old new}, {@code add k
- * n} and {@code append k v}, which give what the key holds then or, for a {@code cas} that does not fit, {@code no}; and
- * the empty text, which does nothing. Each element of a list stands behind a comma, the first one too.
+ * A state machine that keeps registers, counters and append-only lists as strings by key. Its commands are {@code put k
+ * v}, {@code cas k old new}, {@code add k n} and {@code append k v}. Each returns the key's new value, except that a
+ * {@code cas} that does not match returns {@code no}. The empty command does nothing. In a list, a comma precedes every
+ * element.
  */
 public final class RegisterMachine implements StateMachine<String, String> {
     private final TreeMap<String, String> values = new TreeMap<>();
 
-    /** What a key holds. */
+    /** Returns the value of a key, or the empty string if it has none. */
     public String get(String key) {
         return values.getOrDefault(key, "");
     }

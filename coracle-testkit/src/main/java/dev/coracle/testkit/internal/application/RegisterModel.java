@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** What a {@link RegisterMachine} does with one key. */
+/** The model of a {@link RegisterMachine} for the linearizability checker. Each key is a partition of its own. */
 final class RegisterModel implements Model<String, Object, String> {
     private static final String COMMA = ",";
 
@@ -43,12 +43,12 @@ final class RegisterModel implements Model<String, Object, String> {
         return kind.equals("get") || (kind.equals("cas") && "no".equals(output));
     }
 
-    /** Of lists, all that are ever seen begin alike. */
+    /** Lists only grow, so a viable state of a list must agree with the longest list that was output. */
     @Override
     public Predicate<String> viable(List<String> outputs) {
         String longest = "";
         for (String output : outputs) {
-            // The store never answers with null, but a member with a fault may.
+            // A correct member never answers with null, but a member with a bug may.
             if (output != null && output.startsWith(COMMA) && output.length() > longest.length()) {
                 longest = output + COMMA;
             }
@@ -61,7 +61,7 @@ final class RegisterModel implements Model<String, Object, String> {
     public Set<String> onlyIn(Object input, String output) {
         String[] words = words(input);
         return switch (words[0]) {
-            // No state gives the text of null.
+            // A null output becomes the state "null", which never occurs.
             case "get" -> Set.of(String.valueOf(output));
             case "cas" -> "no".equals(output) ? Set.of() : Set.of(words[2]);
             default -> Set.of();

@@ -7,7 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** Puts, swaps, appends, additions and reads on a few keys of a {@link RegisterMachine}, with values that are all different. */
+/**
+ * A workload of puts, compare-and-sets, appends, additions and reads on a few keys of a {@link RegisterMachine}. No
+ * value is put or appended twice.
+ */
 public final class RegisterWorkload implements Workload<String, String, RegisterMachine> {
     private static final int REGISTERS = 4;
     private static final int LISTS = 2;
@@ -22,7 +25,7 @@ public final class RegisterWorkload implements Workload<String, String, Register
         this(0);
     }
 
-    /** With so many more bytes in each command. */
+    /** Creates a workload that pads each encoded command with {@code paddingBytes} extra bytes. */
     public RegisterWorkload(int paddingBytes) {
         padding = " ".repeat(paddingBytes);
     }

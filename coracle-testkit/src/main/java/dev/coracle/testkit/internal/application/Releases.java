@@ -7,9 +7,12 @@ import dev.coracle.testkit.internal.world.Host;
 import java.util.HashMap;
 import java.util.Map;
 
-/** The versions of the {@link Application}: which one each host runs, and which one each command needs. */
+/**
+ * Tracks the versions of the {@link Application}: the version that each host runs, and the version that each command
+ * needs.
+ */
 public final class Releases {
-    /** One in so many of the clients' commands needs the newest version, whether or not all members have it. */
+    /** One in this many client commands needs the newest version, even if some members do not run it yet. */
     private static final int EARLY_COMMANDS = 16;
 
     private final ViolationSink violations;
@@ -18,7 +21,10 @@ public final class Releases {
     private Runnable atFirstUse = () -> {};
     private int newest;
 
-    /** The highest version that an applied command needed. Such commands must work whenever a majority does. */
+    /**
+     * The highest version that an applied command has needed. Commands of this version must succeed whenever a majority
+     * is healthy.
+     */
     private int used;
 
     private boolean newCommands;
@@ -28,27 +34,30 @@ public final class Releases {
         this.violations = violations;
     }
 
-    /** Publishes the next version, unless the newest one is still unused. {@code firstUse} runs within apply. */
+    /**
+     * Publishes the next version, unless no command has used the newest one yet. {@code firstUse} runs inside
+     * {@code apply}, when the first command of that version is applied.
+     */
     public void publish(Runnable firstUse) {
         atFirstUse = firstUse;
         newest = used + 1;
     }
 
-    /** The commands that {@code action} makes need the newest version. */
+    /** Runs an action, and makes all commands that it creates need the newest version. */
     public void withNewCommands(Runnable action) {
         newCommands = true;
         action.run();
         newCommands = false;
     }
 
-    /** The members that {@code action} starts have the version before the newest. */
+    /** Runs an action, and gives all members that it starts the version before the newest. */
     public void withPreviousVersion(Runnable action) {
         previousVersion = true;
         action.run();
         previousVersion = false;
     }
 
-    /** Returns the version of a member that starts on a host. */
+    /** Chooses, records and returns the version of a member that starts on a host. */
     int install(Host host) {
         int version = previousVersion ? newest - 1 : newest;
         running.put(host, version);
@@ -59,7 +68,7 @@ public final class Releases {
         return running.getOrDefault(host, 0) < newest;
     }
 
-    /** Decides which version a new request needs. */
+    /** Decides which application version a new request needs. */
     void assign(int request, boolean ofClient) {
         needs.put(request, newCommands || (ofClient && request % EARLY_COMMANDS == 0) ? newest : used);
     }
@@ -68,7 +77,7 @@ public final class Releases {
         return needs.getOrDefault(command.number(), 0);
     }
 
-    /** Checks {@link Invariant#VERSIONS_SUFFICE}. */
+    /** Records that a host applies a command, and checks that the host's version is high enough for that command. */
     void onApplied(Host host, Numbered<?> command) {
         int needed = neededBy(command);
         if (needed > used) {

@@ -18,11 +18,11 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a machine on the heap one on disk, for one run of a member, by keeping its state in {@link Tables}. It checks {@link
- * Invariant#OPEN_BEFORE_USE}.
+ * Turns a state machine on the heap into a {@link DiskStateMachine} by saving its state in {@link Tables}. Each start
+ * of a member gets a new instance, which checks {@link Invariant#OPEN_BEFORE_USE}.
  */
 final class TableMachine<C, R extends @Nullable Object> implements DiskStateMachine<C, R> {
-    /** What all machines of a cluster do wrong. Each mistake alone must be harmless. */
+    /** A deliberate mistake that all state machines of one cluster make. The framework must tolerate each one alone. */
     enum Mistake {
         NONE,
         LINKS_MANIFEST,

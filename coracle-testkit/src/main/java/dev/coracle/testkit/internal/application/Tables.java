@@ -12,8 +12,9 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files of a simulated engine that treats them as an LSM store does: tables that never change, and a manifest that lists
- * them and is written in place. Nothing is synced. The newest table holds the whole state, but all must be intact.
+ * The files of a simulated storage engine that works like an LSM store: immutable tables, and a manifest that lists
+ * them and is overwritten in place. Nothing is synced. The newest table holds the whole state, but loading requires all
+ * tables to be intact.
  */
 public final class Tables {
     public static final String MANIFEST = "MANIFEST";
@@ -21,7 +22,7 @@ public final class Tables {
 
     private static final int BLOCK_BYTES = 512;
 
-    /** A file is not as the engine wrote it. */
+    /** Thrown when the content of a file differs from what the engine wrote. */
     static final class DamagedException extends IOException {
         private static final long serialVersionUID = 1L;
 
@@ -34,7 +35,7 @@ public final class Tables {
     private final Path directory;
     private final SplittableRandom random;
 
-    /** The checksum of each table by its number, the oldest first. */
+    /** The checksums of the tables in use, by table number, with the oldest table first. */
     private final Map<Integer, Integer> live = new LinkedHashMap<>();
 
     Tables(Disk disk, Path directory, SplittableRandom random) {
@@ -47,7 +48,7 @@ public final class Tables {
         return file.startsWith(TABLES + "/");
     }
 
-    /** Checks all files, and returns the state; null if the directory is empty. */
+    /** Verifies all files and returns the saved state, or null if the directory is empty. */
     byte @Nullable [] load() throws IOException {
         if (disk.list(directory).isEmpty()) {
             return null;
@@ -71,7 +72,10 @@ public final class Tables {
         return state;
     }
 
-    /** Adds a table, and now and then compacts. It gets the lowest free name, and often the size that this name had before. */
+    /**
+     * Writes the state as a new table, and sometimes deletes the older tables. The new table takes the lowest free
+     * name, so that different tables often have the same name and size.
+     */
     void flush(byte[] state, boolean mayCompact) throws IOException {
         int number = 1;
         while (live.containsKey(number)) {
@@ -98,7 +102,7 @@ public final class Tables {
         write(directory.resolve(MANIFEST), manifest.array());
     }
 
-    /** Links the tables into a new directory, or copies them if the disk has no links. */
+    /** Hard-links the tables into a new directory, or copies them if the disk does not support links. */
     void linkInto(Path target) throws IOException {
         disk.createDirectories(target.resolve(TABLES));
         for (int number : live.keySet()) {
@@ -106,7 +110,10 @@ public final class Tables {
         }
     }
 
-    /** A mistake, since the manifest changes. */
+    /**
+     * Hard-links the manifest into a checkpoint. This is a deliberate mistake, because the manifest is later
+     * overwritten.
+     */
     void linkManifestInto(Path target) throws IOException {
         link(directory.resolve(MANIFEST), target.resolve(MANIFEST));
     }

@@ -5,11 +5,12 @@ import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Code that waits in the middle, as the start of a member does. It has a thread of its own, but one of the two runs at a
- * time: the simulation stands still until the code waits or ends, and the code until the simulation lets it go on.
+ * Runs blocking code, such as the start of a member, inside the single-threaded simulation. The code gets a real
+ * thread, but that thread and the simulation take turns: the simulation waits until the code pauses or ends, and the
+ * code waits until the simulation resumes it.
  */
 public final class Coroutine {
-    /** Thrown where the code waits, when its process has ended. Nothing may catch it. */
+    /** Thrown from {@link #pause} to unwind the code when its process has ended. The code must not catch it. */
     public static final class EndedError extends Error {
         private static final long serialVersionUID = 1L;
 
@@ -28,9 +29,9 @@ public final class Coroutine {
     private @Nullable Throwable thrown;
 
     /**
-     * Runs code until it waits or ends.
+     * Starts the code, and returns when it first pauses or ends.
      *
-     * @param process runs what lets the code go on after an interrupt
+     * @param process the executor that resumes the code after another thread has interrupted it
      */
     public Coroutine(Runnable code, Executor process) {
         Thread thread = new Thread("simulated-thread") {
@@ -39,7 +40,8 @@ public final class Coroutine {
                 runToEnd(code);
             }
 
-            // The real flag of a waiting thread would be set and cleared at moments that no seed decides.
+            // Defer an interrupt from another thread until the code resumes. The real flag of a waiting thread would be
+            // set and cleared at times that the seed does not determine.
             @Override
             public void interrupt() {
                 if (equals(currentThread())) {
@@ -61,7 +63,7 @@ public final class Coroutine {
         try {
             code.run();
         } catch (EndedError e) {
-            // As a process that was killed.
+            // The process was killed, so the code simply ends here.
         } catch (Throwable e) {
             thrown = e;
         } finally {
@@ -70,12 +72,12 @@ public final class Coroutine {
         }
     }
 
-    /** The one that runs on this thread; null if that is the simulation's own. */
+    /** Returns the coroutine that runs on the calling thread, or null on the simulation's own thread. */
     public static @Nullable Coroutine current() {
         return CURRENT.get();
     }
 
-    /** Lets the code go on until it waits again or ends. Called by the simulation. */
+    /** Lets the code run until it pauses again or ends. Called by the simulation. */
     public void resume() {
         if (ended) {
             return;
@@ -89,13 +91,13 @@ public final class Coroutine {
         }
     }
 
-    /** Ends the code where it waits. Called by the simulation. */
+    /** Ends the code by throwing an {@link EndedError} where it is paused. Called by the simulation. */
     public void kill() {
         killed = true;
         resume();
     }
 
-    /** Waits. Called by the code. */
+    /** Hands control back to the simulation, and blocks until {@link #resume}. Called by the coroutine's own code. */
     public void pause() {
         if (!killed) {
             simulationMayRun.release();

@@ -3,15 +3,16 @@ package dev.coracle.testkit.internal.base;
 import java.util.BitSet;
 import java.util.function.Predicate;
 
-/** Takes numbers away from a set, as many as possible, as long as something goes on to fail (Zeller's ddmin). */
+/** Removes as many numbers as possible from a set while a test keeps failing (Zeller's ddmin algorithm). */
 public final class DeltaDebugging {
     private DeltaDebugging() {}
 
     /**
-     * A subset that fails.
+     * Returns a small subset of {@code all} for which the test still fails.
      *
-     * @param all fails
-     * @param fails tells whether a subset does; may say no without looking, when there was enough of it
+     * @param all a set for which the test fails
+     * @param fails tells whether the test fails for a subset; it may return false without testing once its budget is
+     *     used up
      */
     public static BitSet minimize(BitSet all, Predicate<BitSet> fails) {
         BitSet least = (BitSet) all.clone();

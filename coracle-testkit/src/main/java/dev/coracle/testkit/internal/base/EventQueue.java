@@ -7,22 +7,26 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What will happen, in the order of its time; what happens at one time, in the order in which it was planned.
+ * The scheduled events of a simulation, and its clock. Events run in the order of their times, and events with the same
+ * time in the order in which they were scheduled.
  *
- * <p>The events are a binary heap, in arrays side by side. It moves the numbers of slots and not the actions in them, since
- * each stored reference costs a barrier of the garbage collector.
+ * <p>The queue is a binary heap in parallel arrays. The heap moves slot numbers instead of the actions themselves,
+ * because each store of a reference costs a write barrier of the garbage collector.
  */
 public final class EventQueue {
     private static final int FIRST_CAPACITY = 256;
 
-    /** Far more than happen at one time in any world that moves on. */
+    /** If more events than this run at one instant, the simulation is taken to be in an endless loop. */
     private static final int MAX_EVENTS_AT_ONE_TIME = 1_000_000;
 
     private long[] times = new long[FIRST_CAPACITY];
     private long[] numbers = new long[FIRST_CAPACITY];
     private @Nullable Runnable[] actions = new Runnable[FIRST_CAPACITY];
 
-    /** Each slot of {@link #actions} once: those of the heap's events, and behind them the free ones. */
+    /**
+     * A permutation of the indexes of {@link #actions}: first the slots of the scheduled events in heap order, then the
+     * free slots.
+     */
     private int[] slots = IntStream.range(0, FIRST_CAPACITY).toArray();
 
     private int size;
@@ -31,25 +35,25 @@ public final class EventQueue {
     private long happened;
     private boolean inEvent;
 
-    /** How much has happened without that time passed. */
-    private int atOnce;
+    /** The number of events that have run since the simulated time last advanced. */
+    private int eventsAtThisTime;
 
-    /** The time that has passed since the beginning. */
+    /** Returns the simulated time that has passed since the simulation began. */
     public long nowNanos() {
         return nowNanos;
     }
 
-    /** How much has happened. */
+    /** Returns the number of events that have run. */
     public long happened() {
         return happened;
     }
 
-    /** Tells whether something is inEvent just now. */
+    /** Tells whether the caller is running inside an event's action. */
     public boolean isInEvent() {
         return inEvent;
     }
 
-    /** Plans something for {@code delayNanos} from now; at once if that is not greater than 0. */
+    /** Schedules an action for {@code delayNanos} from now. A negative delay counts as 0. */
     public void after(long delayNanos, Runnable action) {
         if (size == times.length) {
             times = Arrays.copyOf(times, 2 * size);
@@ -62,7 +66,7 @@ public final class EventQueue {
         int place = size++;
         int slot = slots[place];
         actions[slot] = action;
-        // No event that is there was planned later: at the same time it comes first.
+        // The new event was scheduled last, so it stays after every event with the same time.
         while (place > 0 && times[(place - 1) / 2] > time) {
             move((place - 1) / 2, place);
             place = (place - 1) / 2;
@@ -70,15 +74,18 @@ public final class EventQueue {
         put(place, time, planned++, slot);
     }
 
-    /** Lets the next thing happen if it is due up to a time; returns false, and the time is that, if nothing is. */
+    /**
+     * Runs the next event if it is due by {@code untilNanos}. Otherwise advances the time to {@code untilNanos} and
+     * returns false.
+     */
     public boolean next(long untilNanos) {
         Runnable action = actions[slots[0]];
         if (action == null || times[0] > untilNanos) {
             nowNanos = Math.max(nowNanos, untilNanos);
             return false;
         }
-        atOnce = times[0] > nowNanos ? 0 : atOnce + 1;
-        if (atOnce > MAX_EVENTS_AT_ONE_TIME) {
+        eventsAtThisTime = times[0] > nowNanos ? 0 : eventsAtThisTime + 1;
+        if (eventsAtThisTime > MAX_EVENTS_AT_ONE_TIME) {
             throw new Violation(Invariant.TIME_PASSES, "time stands still at " + nowNanos + " ns", null);
         }
         nowNanos = times[0];

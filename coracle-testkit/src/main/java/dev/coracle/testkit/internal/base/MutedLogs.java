@@ -10,8 +10,8 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.Marker;
 
 /**
- * Drops the log lines of simulated members, whose failures are intended. Other threads and the application's loggers are
- * not affected. SLF4J has no means for this, so it needs Logback as the provider.
+ * Suppresses the log output of simulated members, whose failures are intended. Other threads and the application's own
+ * loggers are not affected. SLF4J has no API for this, so it works only if Logback is the provider.
  */
 public final class MutedLogs {
     private static final boolean HAS_LOGBACK =
@@ -19,16 +19,18 @@ public final class MutedLogs {
 
     private MutedLogs() {}
 
-    /** Mutes this thread, and those that it starts, while some code runs. */
+    /** Runs code with Coracle's loggers muted on this thread, and on the threads that the code starts. */
     public static <T> T during(Supplier<T> code) {
         return HAS_LOGBACK ? Filter.during(code) : code.get();
     }
 
-    /** Loaded only if Logback is present. */
+    /**
+     * The Logback filter that drops the lines. It is a separate class so that it is loaded only if Logback is present.
+     */
     private static final class Filter extends TurboFilter {
         private static final ThreadLocal<Filter> CURRENT = new InheritableThreadLocal<>();
 
-        public static <T> T during(Supplier<T> code) {
+        static <T> T during(Supplier<T> code) {
             LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
             Filter filter = new Filter();
             CURRENT.set(filter);

@@ -6,13 +6,14 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A workload's command or result with the number of its request, by which the simulation follows it through the cluster.
+ * A workload's command or result, together with the number of its request. The simulation uses the number to follow a
+ * request through the cluster.
  *
- * @param value null in a query, in a write that changes nothing, and in a result that is null
+ * @param value the command or result; null for a query, for a write that changes nothing, and for a null result
  */
 public record Numbered<T extends @Nullable Object>(
         int number, @Nullable T value) {
-    /** The bytes that precede the value. */
+    /** The length of the encoded header: the request's number, and a flag that says whether a value follows. */
     public static final int HEAD_BYTES = Integer.BYTES + 1;
 
     public static <T extends @Nullable Object> Codec<Numbered<T>> codec(Codec<T> values) {

@@ -5,11 +5,11 @@ import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which of a seed's faults and operations happen, by their numbers, which count from 0. What does not happen changes
- * nothing about when the others are due. Null stands for all.
+ * Selects which of a seed's faults and operations take place, by their numbers, which count from 0. Leaving one out
+ * does not change when the others are due. A null set selects all.
  */
 public record Plan(@Nullable BitSet faults, @Nullable BitSet operations) {
-    /** Everything. */
+    /** The plan that includes all faults and all operations. */
     public static final Plan ALL = new Plan(null, null);
 
     private static final int MAX_NUMBER = 1_000_000;
@@ -23,9 +23,9 @@ public record Plan(@Nullable BitSet faults, @Nullable BitSet operations) {
     }
 
     /**
-     * Reads numbers like {@code 3,7-9}; an empty text has none, and {@code all} stands for all.
+     * Parses a list of numbers such as {@code 3,7-9}. The empty string gives an empty set, and {@code all} gives null.
      *
-     * @throws IllegalArgumentException that names the field if it is something else
+     * @throws IllegalArgumentException if the text has another form; the message names {@code field}
      */
     public static @Nullable BitSet parse(String field, String text) {
         if (text.equals("all")) {
@@ -49,7 +49,7 @@ public record Plan(@Nullable BitSet faults, @Nullable BitSet operations) {
         return numbers;
     }
 
-    /** Writes numbers as {@link #parse} reads them. */
+    /** Formats a set of numbers in the form that {@link #parse} reads. */
     public static String format(@Nullable BitSet numbers) {
         if (numbers == null) {
             return "all";

@@ -2,7 +2,7 @@ package dev.coracle.testkit.internal.base;
 
 import java.time.Duration;
 
-/** The times that all simulated clusters share. */
+/** The durations that all simulated clusters share. */
 public final class Timing {
     /** The length of a tick, unless a test sets another. */
     public static final Duration TICK = Duration.ofMillis(10);

@@ -2,7 +2,10 @@ package dev.coracle.testkit.internal.base;
 
 import dev.coracle.testkit.Invariant;
 
-/** Receives the violations that a check finds. It does not throw, because futures and callbacks would swallow that. */
+/**
+ * Receives the violations that a check finds. It records them instead of throwing, because futures and callbacks would
+ * swallow an exception.
+ */
 public interface ViolationSink {
     void report(Invariant invariant, String text);
 }

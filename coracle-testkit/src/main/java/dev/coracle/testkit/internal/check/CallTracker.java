@@ -19,11 +19,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes calls of the public API within simulated processes, and checks that each ends by its deadline. A call is named by its
- * class, method and number of parameters: {@code Raft.read/3}.
+ * Makes calls of the public API inside simulated processes, and checks that each call ends by its deadline. A call's
+ * name consists of its class, its method and its number of parameters, such as {@code Raft.read/3}.
  */
 public final class CallTracker {
-    /** How long a process that is not paused may take to report that a deadline has passed. */
+    /** How long after its deadline a call may still take to fail, not counting pauses of its process. */
     private static final long GRACE_NANOS = 100_000_000;
 
     /** A call that blocks its thread. */
@@ -41,18 +41,21 @@ public final class CallTracker {
         this.violations = violations;
     }
 
-    /** The names of the calls that were made so far. */
+    /** Returns the names of all calls that were made so far. */
     public Set<String> made() {
         return new TreeSet<>(made);
     }
 
-    /** The names of the calls that have not ended although their processes still run. */
+    /** Returns the names of the calls that have not ended, leaving out calls whose processes have ended. */
     public List<String> pending() {
         pending.removeIf(call -> call.process.hasEnded());
         return pending.stream().map(Pending::name).toList();
     }
 
-    /** Makes a call as soon as the process runs. The future does not complete if the process ends first. */
+    /**
+     * Makes an asynchronous call as soon as the process runs. The returned future never completes if the process ends
+     * first.
+     */
     public <T extends @Nullable Object> CompletableFuture<T> make(
             SimProcess process,
             String name,
@@ -70,14 +73,14 @@ public final class CallTracker {
                     }
                 });
             } catch (BugException | BugError e) {
-                // The caller's own check threw on the caller's own thread.
+                // The application's command check threw on the calling thread, before there was a future.
                 outcome.completeExceptionally(e);
             }
         });
         return outcome;
     }
 
-    /** The same for a call that blocks. */
+    /** Makes a blocking call on a new thread of the process, and checks that it ends within its timeout. */
     public <T> CompletableFuture<T> block(SimProcess process, String name, Duration timeout, Blocking<T> call) {
         CompletableFuture<T> outcome = new CompletableFuture<>();
         process.start(() -> {
@@ -91,13 +94,16 @@ public final class CallTracker {
         return outcome;
     }
 
-    /** The same for a call that returns at once, without a result. */
+    /** Makes a call that returns at once and has no result, as soon as the process runs. */
     public void run(SimProcess process, String name, Runnable call) {
         made.add(name);
         process.after(0, call);
     }
 
-    /** Runs a check on the outcome of a call. Unlike {@code whenComplete}, it does not swallow what the check throws. */
+    /**
+     * Passes the outcome of a call to {@code done} or {@code failed}. Unlike with {@code whenComplete}, an exception
+     * from these callbacks is reported as a violation.
+     */
     public <T extends @Nullable Object> void onEnd(
             CompletableFuture<T> call, Consumer<T> done, Consumer<RaftException> failed) {
         var unused = call.whenComplete((result, failure) -> {
@@ -116,12 +122,12 @@ public final class CallTracker {
         });
     }
 
-    /** Notes a call that returns at once. */
+    /** Records the name of a call that the caller has made itself, and that needs no check of a deadline. */
     public void note(String name) {
         made.add(name);
     }
 
-    /** Checks that a call ends in time which a process is making itself. */
+    /** Checks that a call which the process has made itself ends within its timeout. */
     public void watch(SimProcess process, String name, Duration timeout, CompletableFuture<?> outcome) {
         watch(new Pending(process, name, outcome), timeout);
     }
@@ -137,7 +143,7 @@ public final class CallTracker {
                         call.name + " at " + call.process.host().address() + " has outlived its timeout of " + timeout);
             }
         };
-        // The host's clock may be slow by a tenth.
+        // Wait an eighth longer than the timeout, because the host's clock may be slow by a tenth.
         call.process.after(timeout.toNanos() * 9 / 8, () -> call.process.afterUnpaused(GRACE_NANOS, check));
     }
 }

@@ -6,14 +6,17 @@ import dev.coracle.testkit.internal.base.ViolationSink;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Compares what callers are told about their commands with what the members apply. Commands are known by their numbers. */
+/**
+ * Checks the outcomes that callers are told against the commands that the members apply. Commands are identified by
+ * their request numbers.
+ */
 public final class CommandLedger {
     private final ViolationSink violations;
 
     /** The log index at which each command was applied. */
     private final Map<Integer, Long> indexes = new HashMap<>();
 
-    /** The failures that said "certainly not done" of commands that nobody has sent again since. */
+    /** By command, the failure that told its caller "certainly not done". A retry of the command removes the entry. */
     private final Map<Integer, RaftException> refusals = new HashMap<>();
 
     private long acknowledgedIndex;
@@ -54,7 +57,7 @@ public final class CommandLedger {
         }
     }
 
-    /** The caller sends a command again, so it may be applied despite an earlier refusal. */
+    /** Records that the caller sends a command again, so that the command may be applied despite an earlier refusal. */
     public void onRetry(int command) {
         refusals.remove(command);
     }

@@ -12,16 +12,19 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log of a member as its disk would show it after a power cut at this moment that takes whatever it may. It is read
- * with code of its own, so that a mistake in the member's is not made twice: frames of a length and a record, records of
- * a type, a checksum and data, as etcd writes them.
+ * A member's log as it would be found after a power cut that loses all unsynced writes. This class parses the files
+ * with its own code, so that it does not share a bug with the member's reader. The format is etcd's: each frame is a
+ * length and a record, and each record has a type, a checksum and data.
  */
 public final class DurableLog {
-    /** Hears of each entry that has become durable. */
+    /** Is told about each entry that has become durable. */
     public interface Listener {
         void onEntry(long index, long term, long previousTerm, long hash);
 
-        /** A segment does not say which term and vote hold: nobody would know when those before it are gone. */
+        /**
+         * Called if a segment does not begin with the term and vote, which would then be lost when the earlier segments
+         * are deleted.
+         */
         default void onSegmentWithoutState(String segment) {}
     }
 
@@ -29,7 +32,7 @@ public final class DurableLog {
     private static final long LENGTH_MASK = (1L << 56) - 1;
     private static final int ENTRY = 2;
 
-    /** A checksum, the metadata and the hard state. */
+    /** The number of records at the head of a segment: a checksum, the metadata and the hard state. */
     private static final int HEAD_RECORDS = 3;
 
     private static final int STATE = 3;
@@ -44,7 +47,10 @@ public final class DurableLog {
     private final Listener listener;
     private final CRC32C checksum = new CRC32C();
 
-    /** Behind a crash the end of the log may be torn, until a member has put it in order. */
+    /**
+     * The disk's count of crashes when this reader was created. After another crash the reader stops, because the end
+     * of the log may be torn until a member repairs it.
+     */
     private final int crashes;
 
     private long seenChanges = -1;
@@ -52,10 +58,10 @@ public final class DurableLog {
     private int offset;
     private int recordsInSegment;
 
-    /** By their index; of the last index whose entry is not there, no more than its term. */
+    /** The term of each entry, by log index. Valid only after {@link #baseIndex} and up to {@link #lastIndex}. */
     private long[] terms = new long[256];
 
-    /** The indexes of configuration changes. */
+    /** The log indexes of the entries that are configuration changes. */
     private final BitSet changes = new BitSet();
 
     private long baseIndex = -1;
@@ -80,7 +86,7 @@ public final class DurableLog {
         return disk;
     }
 
-    /** The index behind which entries are there, 0 for all. */
+    /** Returns the index just before the first entry in this log; 0 if the log is complete from its beginning. */
     long baseIndex() {
         return Math.max(0, baseIndex);
     }
@@ -89,12 +95,14 @@ public final class DurableLog {
         return Math.max(0, lastIndex);
     }
 
-    /** The term of an entry, 0 if it is not there. */
+    /** Returns the term of the entry at an index, or 0 if the log does not contain that index. */
     long term(long index) {
         return index > baseIndex && index <= lastIndex ? terms[(int) index] : 0;
     }
 
-    /** Whether this log begins with a snapshot that contradicts an entry of an earlier log. */
+    /**
+     * Tells whether this log begins with a snapshot whose term differs from that of the same index in {@code earlier}.
+     */
     boolean contradicts(DurableLog earlier) {
         return baseTerm != 0 && earlier.term(baseIndex) != 0 && earlier.term(baseIndex) != baseTerm;
     }
@@ -115,12 +123,12 @@ public final class DurableLog {
         return snapshotIndex;
     }
 
-    /** Tells whether an entry is there, or a snapshot in its place. */
+    /** Tells whether the log has an entry with this index and term, or has already compacted that index. */
     boolean holds(long index, long ofTerm) {
         return index <= baseIndex || term(index) == ofTerm;
     }
 
-    /** How many configuration changes follow an index. */
+    /** Returns the number of configuration changes after an index. */
     int changesAfter(long index) {
         long from = Math.max(index, baseIndex) + 1;
         return from > lastIndex
@@ -128,19 +136,20 @@ public final class DurableLog {
                 : changes.get((int) from, (int) lastIndex + 1).cardinality();
     }
 
-    /** The segment in which the log ends; empty if there is none. */
+    /** Returns the name of the segment in which the log ends, or the empty string if there is no segment. */
     public String lastSegment() {
         return segment;
     }
 
-    /** Where the log ends in it. */
+    /** Returns the offset in the last segment at which the log ends. */
     public int end() {
         return offset;
     }
 
     /**
-     * Tells whether the file beside the log says that the log was closed where it ends. A member that could not write it
-     * cannot tell damage at the end of its log from what a crash leaves, and does not claim to.
+     * Tells whether the side file {@code .synced} says that the log was closed cleanly at its current end. Without that
+     * mark, a member cannot tell damage at the end of its log from a write that a crash has torn, and is not expected
+     * to.
      */
     public boolean isMarkedAsClosed() {
         byte[] marks = disk.durableBytes(
@@ -155,7 +164,7 @@ public final class DurableLog {
         return name.equals(segment) && in.getLong(newest + 32) == offset && in.getInt(newest + 60) == 1;
     }
 
-    /** Reads what has become durable since the last time; nothing any more once the processes of the disk have ended. */
+    /** Reads the records that have become durable since the last call. Does nothing once the disk has crashed. */
     public void refresh() {
         if (disk.durableChanges() == seenChanges || disk.crashes() != crashes) {
             return;
@@ -243,7 +252,7 @@ public final class DurableLog {
         long entryTerm = fields[2];
         long index = fields[3];
         if (lastIndex < 0 || index > lastIndex + 1 || index <= baseIndex) {
-            // The oldest segment that is left, or a log that goes on behind a snapshot that is gone.
+            // This entry is the first that is known: older segments were deleted, or the snapshot before it is gone.
             baseIndex = index - 1;
             baseTerm = 0;
             lastIndex = index - 1;
@@ -279,7 +288,7 @@ public final class DurableLog {
         return numbers;
     }
 
-    /** The fields of a protobuf message, one after the other. */
+    /** A cursor over the fields of a protobuf message. */
     private static final class Fields {
         private final byte[] bytes;
         private int at;
@@ -295,7 +304,10 @@ public final class DurableLog {
             this.end = end;
         }
 
-        /** Goes to the next field of a number or of bytes; there are no others. */
+        /**
+         * Moves to the next field, and returns false at the end. The log's messages have only varint and
+         * length-delimited fields.
+         */
         boolean next() {
             if (at >= end) {
                 return false;

@@ -21,13 +21,14 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What holds between the members of a cluster, looked at from outside: by what they say, by what they show of themselves,
- * and by what their disks would show after a power cut. Members are known here by their ids.
+ * Checks Raft's safety properties across the members of a cluster. It observes the members from outside: their
+ * messages, their reported views, and the data that their disks would keep through a power cut. Members are identified
+ * by their ids.
  */
 public final class RaftChecker {
     /**
-     * How many configurations are remembered. Who takes an entry for committed may go by the one before the last that is
-     * known here, or by the next.
+     * How many recent sets of voters are remembered. A leader may commit by the configuration before or after the
+     * newest one that this checker has seen.
      */
     private static final int CONFIGURATIONS = 3;
 
@@ -40,28 +41,30 @@ public final class RaftChecker {
     private final Map<String, Long> snapshots = new HashMap<>();
     private final ArrayDeque<Set<Long>> configurations = new ArrayDeque<>();
     /**
-     * Members of whose directories there are copies: nothing that they promised holds for certain. When there are any, disks
-     * are not compared any more.
+     * The ids of the members whose directories were copied. A copy may break the promises of its original, so the disks
+     * of different members are no longer compared once this set is not empty.
      */
     private final Set<Long> copied = new HashSet<>();
 
     private long committedUpTo;
     private ConfState committedBy = ConfState.EMPTY;
 
-    /** By index; 0 where it is not known. */
+    /** The term of each committed entry, by log index; 0 where the term is not known. */
     private long[] committedTerms = new long[256];
 
     public RaftChecker(ViolationSink violations) {
         this.violations = violations;
     }
 
-    /** The log of a member as it would be found after a power cut; null if it has none yet. */
+    /** Returns a member's durable log as it was last read, or null if the member has not run yet. */
     @Nullable
     DurableLog disk(long id) {
         return disks.get(id);
     }
 
-    /** The members that begin, each of which takes the entries that say so for committed before anybody has them. */
+    /**
+     * Records the initial voters. Each of them treats the entries that list these voters as committed from the start.
+     */
     public void onFirstVoters(Set<Long> voters) {
         if (configurations.isEmpty()) {
             onVoters(voters);
@@ -70,7 +73,7 @@ public final class RaftChecker {
         }
     }
 
-    /** Hears of the members of a configuration. */
+    /** Records the voters of a configuration, unless they are the same as the last ones. */
     void onVoters(Set<Long> voters) {
         if (!voters.isEmpty() && !voters.equals(configurations.peekLast())) {
             configurations.addLast(voters);
@@ -80,15 +83,15 @@ public final class RaftChecker {
         }
     }
 
-    /** A member's directory was copied. */
+    /** Records that a member's directory was copied, which turns off the checks that a copy would break. */
     public void onCopy(long id) {
         copied.add(id);
     }
 
     /**
-     * A member runs, for the first time or again, and shows what it has recovered.
+     * Checks that a member which has just started has recovered everything that was durable before.
      *
-     * @param incarnation the identity of its data directory
+     * @param incarnation the identity of the member's data directory
      */
     public void onRun(long id, long incarnation, SimDisk disk, Path directory, NodeView view) {
         Long known = incarnations.putIfAbsent(id, incarnation);
@@ -149,7 +152,8 @@ public final class RaftChecker {
                             + ", and its disk held " + before.currentTerm() + " and " + before.vote());
         }
         if (now.contradicts(before) && !isCommitted(before, now.baseIndex())) {
-            // A leader's snapshot replaced that entry and what followed; its record was not synced, and is there.
+            // A leader's snapshot replaced this entry and the later ones. The snapshot's record survived without a
+            // sync.
             return;
         }
         for (long index = Math.max(before.baseIndex(), now.baseIndex()) + 1; index <= before.lastIndex(); index++) {
@@ -157,7 +161,7 @@ public final class RaftChecker {
                 continue;
             }
             if (!isCommitted(before, index) && now.term(index) > before.term(index)) {
-                // A later leader's entries replaced it and what followed; that write was not synced, and is there.
+                // A later leader's entries replaced this entry and the later ones. That write survived without a sync.
                 return;
             }
             violations.report(
@@ -188,7 +192,10 @@ public final class RaftChecker {
         }
     }
 
-    /** Compares the snapshots on a member's disk with those of the same entry elsewhere, each once. */
+    /**
+     * Checks that each snapshot file of a member equals the file of that name on other members. Names in {@code seen}
+     * are skipped.
+     */
     public void onSnapshots(long id, SimDisk disk, Path directory, Set<String> seen) {
         if (!copied.isEmpty()) {
             return;
@@ -211,7 +218,9 @@ public final class RaftChecker {
         }
     }
 
-    /** A message leaves a member. */
+    /**
+     * Checks that a message which a member sends agrees with its earlier votes, and promises only data that is durable.
+     */
     public void onSend(Message message) {
         if (copied.contains(message.from())) {
             return;
@@ -239,9 +248,9 @@ public final class RaftChecker {
     }
 
     /**
-     * Tells whether the leader of a later term has replaced the end of a log. What was durable before, or together with
-     * that, may still be acknowledged to the leader of {@code term}: this member did not vote for the later one, whose log
-     * lacks it, so those who did are too many for the earlier one to commit anything by this.
+     * Tells whether a leader of a term after {@code term} has overwritten the end of a log. The member may then still
+     * acknowledge the overwritten entries to the old leader. That is safe: the new leader lacks these entries, so this
+     * member did not vote for it, and the majority that did keeps the old leader from committing them.
      */
     private static boolean isReplaced(DurableLog disk, long term) {
         return disk.term(disk.lastIndex()) > term;
@@ -258,7 +267,7 @@ public final class RaftChecker {
         }
     }
 
-    /** What the disk of a running member would still hold after a power cut; null if that is not known. */
+    /** Reads a member's durable log up to date and returns it; null if the member has not run yet. */
     @Nullable
     public DurableLog refreshed(long id) {
         DurableLog disk = disks.get(id);
@@ -268,23 +277,26 @@ public final class RaftChecker {
         return disk;
     }
 
-    /** The configuration of the leader that committed last. */
+    /** Returns the configuration of the leader that committed most recently. */
     public ConfState committedBy() {
         return committedBy;
     }
 
-    /** Tells whether a member's log durably reaches an index. */
+    /** Tells whether a member has durably stored its log up to an index. */
     public boolean hasStored(long id, long index) {
         DurableLog disk = refreshed(id);
         return disk != null && disk.lastIndex() >= index;
     }
 
-    /** False if another member is known to have led in a term. */
+    /** Returns false if a member other than {@code id} is known to have been the leader of the term. */
     public boolean mayHaveLed(long id, long term) {
         return leaders.getOrDefault(term, id) == id;
     }
 
-    /** A member leads; returns whether nobody was known to lead in that term. */
+    /**
+     * Checks that a leader is the only one of its term and has all committed entries. Returns true for a term's first
+     * report.
+     */
     public boolean onLeader(long id, long term) {
         Long first = leaders.putIfAbsent(term, id);
         if (first != null) {
@@ -314,12 +326,14 @@ public final class RaftChecker {
     }
 
     /**
-     * A leader takes entries for committed, the last of which is of its own term (§5.4.2).
+     * Checks that a majority has durably stored the entries that a leader has committed. The entry at {@code index} is
+     * from the leader's own term (§5.4.2).
      *
-     * @param configuration the one by which it goes now; it may have gone by the one before when it decided
+     * @param configuration the leader's current configuration; it may have used the previous one to commit
      */
     public void onCommit(long id, long term, long index, ConfState configuration) {
-        // Of a joint one each half counts; the smaller one is what all that is committed must reach.
+        // Record both halves of a joint configuration. A committed entry must have reached at least the smaller
+        // majority.
         onVoters(new TreeSet<>(configuration.votersOutgoing()));
         onVoters(new TreeSet<>(configuration.voters()));
         if (index <= committedUpTo || configurations.isEmpty() || !copied.isEmpty()) {

@@ -15,7 +15,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Skips the entries that stopped members name, as the guide tells an operator to, and checks {@link Invariant#SKIPPED_ONCE}. */
+/**
+ * Acts as an operator who follows the guide: when a member stops because a command throws, it configures later starts
+ * to skip that command's entry. It also checks {@link Invariant#SKIPPED_ONCE}.
+ */
 public final class SkipSettings {
     private static final Pattern ADVICE = Pattern.compile("skipEntry set to \"(\\p{XDigit}+):(\\d+)\"");
 
@@ -33,9 +36,9 @@ public final class SkipSettings {
     }
 
     private final ViolationSink violations;
-    /** The index at which each request has thrown. */
+    /** By request number, the log index at which that request threw. */
     private final Map<Integer, Long> indexes = new TreeMap<>();
-    /** The indexes that the latest start on each host was given. */
+    /** For each host, the log indexes that its latest start was told to skip. */
     private final Map<Host, List<Long>> given = new HashMap<>();
 
     private String clusterId = "";
@@ -48,7 +51,10 @@ public final class SkipSettings {
         return indexes.isEmpty();
     }
 
-    /** Configures a start. An empty directory gets no setting, so joiners that replay the entry stop once. */
+    /**
+     * Adds the entries to skip to a member's builder. A member with an empty directory gets none, so a joiner that
+     * replays such an entry stops once.
+     */
     public void configure(Host host, RaftBuilder<?, ?, ?> builder) {
         byte[] file = host.disk().durableBytes(MemberFiles.DIRECTORY.resolve("cluster"), 0, Integer.MAX_VALUE);
         boolean sameCluster =
@@ -58,7 +64,7 @@ public final class SkipSettings {
         given.put(host, skipped);
     }
 
-    /** Reads why a member stopped or did not start, and returns whether a throwing command was the cause. */
+    /** Examines why a member stopped or failed to start, and returns whether the cause was a command that throws. */
     public boolean onStop(Host host, String text, @Nullable Throwable cause) {
         if (!(cause instanceof BadCommandException bad)) {
             return false;

@@ -30,11 +30,11 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * State machine safety (§5.4.3), as an application sees it: whichever member applies the n-th command, it is the same
- * command with the same result, and whichever writes a snapshot after it writes the same bytes.
+ * Checks state machine safety (§5.4.3) as an application sees it. On every member, the n-th command must be the same
+ * and have the same result, and a snapshot after that command must have the same bytes.
  *
- * @param <C> the commands
- * @param <R> the results
+ * @param <C> the type of the commands
+ * @param <R> the type of the results
  */
 public final class StateMachineChecker<C, R extends @Nullable Object> {
     private static final int MAX_TEXT_CHARS = 300;
@@ -43,13 +43,15 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
             "writeTo must write the whole state and flush its own buffers, and restore must read all of it";
 
     /**
-     * Where a state comes from.
+     * The member that holds a state, and the snapshot from which that member built the state.
      *
-     * @param restoredAfter the number of commands in the snapshot that the member restored last; -1 if there was none
+     * @param restoredAfter the number of commands in the snapshot that the member restored last; -1 if it restored none
      */
     private record Source(String member, long restoredAfter) {}
 
-    /** The n-th command and its result, as {@link #fingerprint}s and a shortened text, since a run may be long. */
+    /**
+     * An applied command and its result. To save memory in long runs, only fingerprints and a shortened text are kept.
+     */
     private record Applied(long command, long result, String resultText, Source by) {}
 
     private record SnapshotRecord(long state, Source by) {}
@@ -57,7 +59,7 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
     private final Codec<C> commands;
     private final Codec<R> results;
 
-    /** Null for a command that is forgotten. */
+    /** The applied commands in their order. An element is null if {@link #forget} has dropped it. */
     private final List<@Nullable Applied> applied = new ArrayList<>();
 
     private final Map<Long, SnapshotRecord> snapshots = new HashMap<>();
@@ -72,60 +74,69 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
         this.results = results;
     }
 
-    /** A state machine under watch, for one run of the member of that name. It gets its commands by way of {@code machine}. */
+    /**
+     * Wraps a starting member's state machine with the checks.
+     *
+     * @param own the application's state machine
+     * @param machine the object that gets the calls: {@code own} itself, or an adapter around it
+     */
     public CheckedMachine watch(String member, StateMachine<C, R> own, StateMachine<C, R> machine) {
         return new CheckedMachine(member, own, machine);
     }
 
-    /** Gives advice for machines on disk from now on. */
+    /** From now on, words the advice in violations for state machines on disk instead of those on the heap. */
     public void explainCheckpoints() {
         incompleteStateAdvice = "checkpoint must save all that was applied, also what is still in memory,"
                 + " and open must load or reset all that the machine keeps on the heap";
     }
 
-    /** Sets who looks at the state machine of the member that is the first to apply a command. */
+    /** Sets a callback that gets each command and the state machine of the first member that has applied it. */
     public void setAfterApply(BiConsumer<C, StateMachine<C, R>> observer) {
         afterApply = observer;
     }
 
-    /** Forgets what was applied, since the cluster goes on from an older state. No member may run. */
+    /**
+     * Forgets all applied commands and snapshots, because the cluster restarts from an older state. No member may be
+     * running.
+     */
     public void forget() {
         Collections.fill(applied, null);
         snapshots.clear();
     }
 
     /**
-     * Writes each snapshot also when it is pinned, and makes an exception from {@code restore} a violation. Not for a
-     * user's own scenario, which may count these calls or make them fail.
+     * Turns on stricter checks: each snapshot is also written at the moment that it is pinned, and an exception from
+     * {@code restore} is a violation. They are off in a user's own scenario, which may count these calls or make them
+     * fail.
      */
     public void diagnoseSnapshots() {
         diagnosing = true;
     }
 
-    /** What two members differ in; null if they have agreed so far. */
+    /** Returns the first violation that was found, or null if the members have agreed so far. */
     @Nullable
     public Violation violation() {
         return violation;
     }
 
-    /** How many commands were applied. */
+    /** Returns the number of commands that the most advanced member has applied. */
     public long applied() {
         return applied.size();
     }
 
-    /** How many snapshots were restored. */
+    /** Returns how often a member has restored a snapshot. */
     public long restored() {
         return restored;
     }
 
-    /** Two checksums in one number. */
+    /** Returns a 64-bit hash of the bytes, made of two different 32-bit checksums. */
     private static long fingerprint(byte[] bytes) {
         CRC32C checksum = new CRC32C();
         checksum.update(bytes);
         return checksum.getValue() << 32 | (Arrays.hashCode(bytes) & 0xffff_ffffL);
     }
 
-    /** Prints a command or a result as the application knows it. */
+    /** Returns a shortened text for a command or result, without the request number that the simulation has added. */
     private static String text(@Nullable Object value) {
         if (value instanceof Numbered<?> numbered) {
             return text(numbered.value());
@@ -175,7 +186,10 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
         }
     }
 
-    /** Explains why two states differ. Those with the same starting point can differ only by {@code apply}. */
+    /**
+     * Names the likely cause of a difference between two states. If both began from the same snapshot, only
+     * {@code apply} can be at fault.
+     */
     private String blame(Source one, Source other) {
         if (one.restoredAfter == other.restoredAfter) {
             return NOT_DETERMINISTIC;
@@ -195,7 +209,10 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
         }
     }
 
-    /** A member's state machine, with the number of commands before its state in each snapshot. */
+    /**
+     * Wraps a member's state machine, and reports its results and snapshots to the checker. It prefixes each snapshot
+     * with the number of commands applied.
+     */
     public final class CheckedMachine implements StateMachine<C, R> {
         private final StateMachine<C, R> own;
         private final StateMachine<C, R> machine;
@@ -211,17 +228,17 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
             this.machine = machine;
         }
 
-        /** Sets code that runs, and may throw or hang, when the member pins a state. */
+        /** Sets code that runs before each snapshot is pinned. The code may throw or hang, to simulate a bug. */
         public void setBeforePin(Runnable code) {
             beforePin = code;
         }
 
-        /** The application's own. */
+        /** Returns the application's own state machine, without any wrapper. */
         public StateMachine<C, R> machine() {
             return own;
         }
 
-        /** How many commands its state consists of. */
+        /** Returns the number of commands that this state includes. */
         long count() {
             return count;
         }
@@ -240,7 +257,7 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
             long before = fingerprint(commands.encode(command));
             try {
                 R result = application.get();
-                // Members accept a null result even if the codec does not.
+                // Members accept a null result even if the codec cannot encode it.
                 noteResult(command, before, result == null ? -1 : fingerprint(results.encode(result)), result);
                 return result;
             } catch (CommandRefusedException e) {
@@ -289,7 +306,10 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
             }
         }
 
-        /** Takes bytes, so that a fault of the disk is not blamed on the machine. */
+        /**
+         * Restores the state machine from bytes that are already in memory, so that a disk error is not blamed on the
+         * machine.
+         */
         private void restoreMachine(byte[] state) throws IOException {
             try {
                 machine.restore(new ByteArrayInputStream(state));
@@ -305,12 +325,15 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
             }
         }
 
-        /** Writes the state as it is now, and compares it with what others wrote after as many commands. */
+        /** Compares the current state with the snapshots that other members wrote after the same number of commands. */
         public void compareState() {
             onSnapshot(count, currentState(), source);
         }
 
-        /** The same; returns what {@link #restore} reads. */
+        /**
+         * Compares the current state like {@link #compareState}, and returns it in the form that {@link #restore}
+         * reads.
+         */
         public byte[] save() {
             byte[] state = currentBytes();
             onSnapshot(count, fingerprint(state), source);
@@ -327,7 +350,7 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
         private byte[] currentBytes() {
             try {
                 if (diagnosing && openPin != null) {
-                    // A machine need not support several pins at once.
+                    // Release the open pin first, because a state machine need not support several pins at once.
                     openPin.writeEarly();
                 }
                 try (PinnedState pinned = machine.snapshot()) {
@@ -350,7 +373,7 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
             private final long pinnedState = diagnosing ? currentState() : 0;
             private PinnedState pinned = machine.snapshot();
 
-            /** Replaces the machine's pin by its bytes. */
+            /** Copies the pinned state into memory, and releases the state machine's pin. */
             void writeEarly() throws IOException {
                 byte[] state = bytes(pinned);
                 close();

@@ -54,24 +54,24 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members of one Raft cluster, each in a process on its own host. It starts them, knows how they ended, and checks
- * their invariants after each step.
+ * The members of one Raft cluster, each in a process on its own host. This class starts the members, records how they
+ * ended, and checks their invariants after each step.
  */
 public final class Cluster<C, R extends @Nullable Object> implements AutoCloseable {
     /** How long the process of a stopped member lives on, so that its threads can deliver the last answers. */
     private static final long LAST_ANSWERS_NANOS = 1_000_000;
 
-    /** After this time a log checks that its files still exist, even if its clock is slow. */
+    /** After this time a log checks again that its files exist, even if its host's clock is slow. */
     private static final Duration FILE_CHECK_DELAY = Duration.ofMillis(20);
 
-    /** Of the logs, unless the settings say otherwise: many of them share the memory of one test. */
+    /** The default size of a log segment. It is small, because all simulated disks share the heap of one test. */
     private static final int SEGMENT_BYTES = 4 << 20;
 
     private static final long WATCH_NANOS = 700_000_000;
     private static final long MAX_PENDING_BYTES = 64 << 20;
     private static final int MAX_OUTSTANDING_WRITES = 4_096;
 
-    /** A member's place: its host, and what is known of the run at hand. */
+    /** The state of the member on one host. Most fields are reset each time that a member starts there. */
     private final class MemberState {
         private final Host host;
         private StateMachineChecker<C, R>.@Nullable CheckedMachine machine;
@@ -83,7 +83,7 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
         private final Set<String> snapshots = new HashSet<>();
         private boolean starting;
 
-        /** The id under which a member on the host took part last; 0 if none did. */
+        /** The id of the last member that ran on this host; 0 if none has. */
         private long id;
 
         private boolean damaged;
@@ -150,22 +150,24 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
         return states.computeIfAbsent(processes.host(host), MemberState::new);
     }
 
-    /** Sets what happens the next time that a leader sends another one to take over, before that hears of it. */
+    /** Sets an action that runs once, when a leader next sends {@code TimeoutNow} and before that message arrives. */
     public void setAtHandover(Runnable action) {
         atHandover = action;
     }
 
-    /** Sets how the configuration of a member begins, for an application that differs from host to host. */
+    /** Sets the function that creates a member's builder, for applications whose configuration depends on the host. */
     public void setBuilders(BiFunction<Host, StateMachine<C, R>, RaftBuilder<C, R, StateMachine<C, R>>> value) {
         builders = value;
     }
 
-    /** Sets what the process on a host does next when its member has started. */
+    /**
+     * Sets a callback that gets the host's number each time that a member has started. It runs in the member's process.
+     */
     public void setAfterStart(IntConsumer action) {
         afterStart = action;
     }
 
-    /** Lets the members keep their states on their simulated disks. */
+    /** Makes the members that start from now on keep their state on their simulated disks. */
     public void setDiskMachines(DiskMachines value) {
         diskMachines = value;
     }
@@ -176,7 +178,10 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
 
     // ---- hosts and members
 
-    /** Starts a member as one of those that begin a cluster together: the hosts 0 to {@code count} - 1. */
+    /**
+     * Starts one of the initial members of a cluster. The initial members are those on the hosts 0 to {@code count} -
+     * 1.
+     */
     public void startFirst(int host, int count) {
         List<Member> members = new ArrayList<>();
         Set<Long> voters = new TreeSet<>();
@@ -189,8 +194,8 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
     }
 
     /**
-     * Starts the founder of a cluster. If one of its companions answers and has a cluster, it joins that; or it goes on with
-     * what its disk holds.
+     * Starts the founder of a cluster. If a member on one of the hosts {@code companions} already has a cluster, the
+     * founder joins that cluster instead. If the host's disk has data, the member resumes from it.
      */
     public void startFounder(int host, List<Integer> companions) {
         raftChecker.onFirstVoters(Set.of(1L));
@@ -201,7 +206,11 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
         return hosts.stream().map(processes::address).toArray(String[]::new);
     }
 
-    /** The same for one that takes the place of the member with an id, if that is not 0. */
+    /**
+     * Starts a member that joins the cluster on the hosts {@code others}, or resumes from the data on its disk.
+     *
+     * @param replaces the id of the member whose place the new one takes, or 0
+     */
     public void startJoining(int host, List<Integer> others, long replaces) {
         start(
                 host,
@@ -264,7 +273,10 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
         });
     }
 
-    /** Returns what gets the commands of an application's machine, in the process that has just begun on a host. */
+    /**
+     * Gives a {@link DiskStateMachine} real files for the life of the host's process. Other machines are returned
+     * unchanged.
+     */
     public <A, B extends @Nullable Object> StateMachine<A, B> adapt(Host host, StateMachine<A, B> machine) {
         if (!(machine instanceof DiskStateMachine<A, B> onDisk)) {
             return machine;
@@ -298,7 +310,7 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
         }
     }
 
-    /** Closes a member in an orderly way, as its application would. */
+    /** Begins to close the member on a host in an orderly way, by {@link Raft#close}. */
     public void close(int host) {
         MemberState state = state(host);
         Raft<C, R, StateMachine<C, R>> raft = state.raft;
@@ -312,21 +324,22 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
     }
 
     /**
-     * Removes the data directory of a member while it runs, as somebody may by mistake. The member then stands still for
-     * 20 ms, after which its log looks for its files before it acknowledges anything.
+     * Deletes the data directory of a running member, as an operator might by mistake. The member is then paused for 20
+     * ms. After that time, its log checks that its files exist before it acknowledges anything.
      */
     public void removeDirectory(int host) {
         MemberState state = state(host);
         RaftNode node = node(host);
         if (node != null) {
-            // What is durable now may be acknowledged later.
+            // Let the checker read the log before it disappears: the member may still acknowledge entries that are
+            // durable now.
             var unused = raftChecker.refreshed(node.id());
         }
         state.host.disk().remove(MemberFiles.DIRECTORY);
         processes.pause(host, FILE_CHECK_DELAY);
     }
 
-    /** Ends every member where it is, with whatever waits in it. Nothing happens in this world any more. */
+    /** Kills all processes, and removes the temporary directories of state machines on disk. */
     @Override
     public void close() {
         try (realFiles) {
@@ -334,38 +347,38 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
         }
     }
 
-    /** Tells whether a member is being started. */
+    /** Tells whether the member on a host has begun to start and has not finished yet. */
     public boolean isStarting(int host) {
         return state(host).starting && processes.isUp(host);
     }
 
-    /** The member on a host; null if none runs there or it has not finished starting. */
+    /** Returns the member on a host, or null if no member runs there or it has not finished starting. */
     @Nullable
     public Raft<C, R, StateMachine<C, R>> member(int host) {
         return processes.isUp(host) ? state(host).raft : null;
     }
 
-    /** Names the run of the member on a host. */
+    /** Returns a name for the member on a host that changes with each restart. */
     public String runName(int host) {
         return host + " in its run " + state(host).starts;
     }
 
-    /** Why the last start on a host failed; null if it did not. */
+    /** Returns the exception with which the last start on a host failed, or null if that start did not fail. */
     public @Nullable Throwable startFailure(int host) {
         return state(host).startFailure;
     }
 
-    /** Why the last member on a host stopped; null if it did not stop by itself. */
+    /** Returns why the last member on a host stopped, or null if it still runs or its process was killed. */
     public @Nullable StopReason stopReason(int host) {
         return state(host).stopReason;
     }
 
-    /** The id under which a member on a host took part last; 0 if none did. */
+    /** Returns the id of the last member that ran on a host, or 0 if none has. */
     public long id(int host) {
         return state(host).id;
     }
 
-    /** The host on which a member took part last; -1 if another one has taken its place. */
+    /** Returns the host whose last member had this id, or -1 if there is no such host. */
     public int hostOf(long id) {
         return IntStream.range(0, processes.hosts())
                 .filter(host -> id(host) == id)
@@ -381,14 +394,14 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
         return calls;
     }
 
-    /** The node of a running member, for its view of itself; null if there is none. */
+    /** Returns the {@link RaftNode} that runs on a host, or null if none does. */
     @Nullable
     public RaftNode node(int host) {
         SimProcess process = processes.host(host).process();
         return process == null ? null : process.node();
     }
 
-    /** The state machine of a running member. */
+    /** Returns the state machine of the process on a host, or null if the host is down. */
     public StateMachineChecker<C, R>.@Nullable CheckedMachine machine(int host) {
         return processes.isUp(host) ? state(host).machine : null;
     }
@@ -397,7 +410,9 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
         return machineChecker;
     }
 
-    /** The host of a member that leads, in the highest term if several think so; -1 if there is none. */
+    /**
+     * Returns the leader's host, or -1 if no member leads. If several believe that they lead, the highest term counts.
+     */
     public int leader() {
         int leader = -1;
         long term = -1;
@@ -414,22 +429,22 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
         return leader;
     }
 
-    /** How many leaders there were. */
+    /** Returns the number of terms that have had a leader so far. */
     public int elections() {
         return elections;
     }
 
-    /**
-     * Opens a client in a process of its own, on a machine without a member, that knows the addresses of all hosts. What is
-     * under way to and from the client is late, lost or broken off as between members.
-     */
+    /** Opens a client that knows the addresses of all hosts. It runs in a new process, on a host without a member. */
     public RaftClient<C, R> openClient() {
         return RaftClient.builder(commands, results)
                 .addresses(processes.addresses())
                 .open(processes.bootClient().world());
     }
 
-    /** Asks the member on a host for something, and does not wait for it; false if there is no member to ask. */
+    /**
+     * Sends a request to the member on a host without waiting for the answer. Returns false if no member can be asked
+     * there.
+     */
     public boolean onMember(int host, String call, Function<Raft<?, ?, ?>, CompletableFuture<?>> request) {
         Raft<?, ?, ?> raft = member(host);
         if (raft == null || raft.members().isEmpty()) {
@@ -439,7 +454,10 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
         return true;
     }
 
-    /** What the leader's node knows about itself and the others; empty if nobody answers. */
+    /**
+     * Returns the leader's status as text for an error message, or the empty string if no leader answers. Lets time
+     * pass.
+     */
     public String leaderStatus() {
         int leader = leader();
         RaftNode node = leader < 0 ? null : node(leader);
@@ -465,7 +483,7 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
         return text.toString();
     }
 
-    /** What each host does, a line each. */
+    /** Describes the state of each host, one line per host. */
     @Override
     public String toString() {
         StringBuilder text = new StringBuilder();
@@ -486,7 +504,7 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
 
     // ---- checks
 
-    /** What a member says that finds its disk otherwise than it must have left it, and not just that a call failed. */
+    /** Tells whether an exception's message reports damaged or missing files, as opposed to a failed disk operation. */
     private static boolean saysDamaged(Throwable failure) {
         String text = String.valueOf(failure.getMessage());
         return Stream.of(
@@ -494,8 +512,8 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
                 .anyMatch(text::contains);
     }
 
-    /** Looks at a member that has done something. */
-    @SuppressWarnings("ReferenceEquality") // A node shows another view only when something in it has changed.
+    /** Checks a member's invariants after each step of its process. */
+    @SuppressWarnings("ReferenceEquality") // A node publishes a new view only when something has changed.
     private void afterTurn(int host, MemberState state, SimProcess process) {
         RaftNode node = process.node();
         if (node == null) {
@@ -533,13 +551,16 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
         }
     }
 
-    /** Asks a member again and again how much it has under way. */
+    /**
+     * Periodically checks that a member answers a status request, that its backlog is bounded, and that its snapshots
+     * match.
+     */
     private void watch(int host, MemberState state, SimProcess process, RaftNode node) {
         process.after(WATCH_NANOS, () -> {
             if (node.hasStopped() || state.checkedNode != node) {
                 return;
             }
-            // Equal states on disk have unequal files.
+            // Checkpoints of equal states have different files, so only snapshots from the heap are compared.
             if (!state.damaged && diskMachines == null) {
                 raftChecker.onSnapshots(node.id(), state.host.disk(), MemberFiles.SNAPSHOTS, state.snapshots);
             }
@@ -569,23 +590,23 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
         });
     }
 
-    /** Says that a host's disk was damaged, or that it is sound again. */
+    /** Records whether a fault has damaged a host's disk. Only then may its member report damaged files. */
     public void setDamaged(int host, boolean damaged) {
         state(host).damaged = damaged;
         state(host).snapshots.clear();
     }
 
-    /** How many processes have begun so far. */
+    /** Returns how often a member has been started, over all hosts. */
     public long starts() {
         return states.values().stream().mapToLong(state -> state.starts).sum();
     }
 
-    /** What is done with a host's disk while no member runs there. */
+    /** Work that an operator does on a host's disk while no member runs there, such as restoring a backup. */
     public interface Maintenance {
         void run(World world) throws IOException, StartException, StorageException;
     }
 
-    /** Does something with a host's disk, on which no member may run. */
+    /** Runs maintenance in a temporary process on a host. No member may be running on that host. */
     public void maintain(int host, Maintenance work) throws IOException, StartException, StorageException {
         Host machine = state(host).host;
         try {
@@ -596,8 +617,7 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
     }
 
     /**
-     * Puts a copy of a member's disk into a host, whose own is gone then. What the member with that id promised is not
-     * expected of the copy.
+     * Replaces a host's disk by a copy of the disk of member {@code id}. The copy need not keep that member's promises.
      */
     public void putCopy(int host, SimDisk copy, long id) {
         state(host).host.replaceDisk(copy);

@@ -19,7 +19,10 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A client's way into the cluster for one request: a member in its process, or a {@link RaftClient}. Picks among equivalent calls. */
+/**
+ * The way by which a client sends one request: through a member in its own process, or through a {@link RaftClient}.
+ * Where the API has equivalent overloads, a gateway picks one at random.
+ */
 public abstract class Gateway<C, R> {
     final CallTracker calls;
     final SimProcess process;
@@ -33,7 +36,7 @@ public abstract class Gateway<C, R> {
         this.random = random;
     }
 
-    /** The member or client; sessions belong to the one that opened them. */
+    /** Returns the member or remote client that sends the request. A session belongs to the proposer that opened it. */
     public abstract Proposer<C, R> proposer();
 
     public abstract CompletableFuture<R> query(C query, Consistency consistency);
@@ -46,7 +49,10 @@ public abstract class Gateway<C, R> {
         return propose(proposer().getClass(), this::proposer, command);
     }
 
-    /** Proposes by what {@code proposer} gives at the moment when the process runs. */
+    /**
+     * Proposes a command. The {@code proposer} is obtained only when the process makes the call, which a pause may
+     * delay.
+     */
     public CompletableFuture<R> propose(Class<?> type, Supplier<Proposer<C, R>> proposer, C command) {
         return usesDefaultTimeout()
                 ? make(
@@ -75,7 +81,7 @@ public abstract class Gateway<C, R> {
         return calls.make(process, name, limit, call);
     }
 
-    /** A member whose state machine answers queries. */
+    /** Sends requests through a member in the client's own process. The member's state machine must support queries. */
     public static final class Embedded<C, R> extends Gateway<C, R> {
         private final Raft<C, R, StateMachine<C, R>> raft;
 
@@ -111,7 +117,7 @@ public abstract class Gateway<C, R> {
         }
     }
 
-    /** A client in another process, whose queries are all linearizable. */
+    /** Sends requests through a {@link RaftClient} in a process without a member. All its queries are linearizable. */
     public static final class Remote<C, R> extends Gateway<C, R> {
         private final RemoteClient<RaftClient<C, R>> remote;
         private final RaftClient<C, R> client;

@@ -16,13 +16,14 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whoever looks after a cluster: starts members again that are down, as what they said asks for, removes those that lost
- * their disks and lets them join as others. Knows therefore how much may be taken from the cluster.
+ * Simulates the person who runs a cluster. The operator restarts members as their error messages advise, and removes
+ * members that have lost their disks so that they can join under new ids. Faults ask the operator how much more the
+ * cluster can lose.
  */
 public final class Operator {
     private static final int MIN_VOTERS = 3;
 
-    /** When a change of members that was asked for has happened, or does not any more. */
+    /** After this time, a requested membership change is assumed to have either happened or failed. */
     private static final Duration CHANGE_LIMIT = Duration.ofSeconds(10);
 
     private final Cluster<?, ?> cluster;
@@ -30,27 +31,29 @@ public final class Operator {
     private final int firstHosts;
     private final List<HostRecord> hostRecords = new ArrayList<>();
 
-    /** When changes were asked for by which voters become none, and of which nobody said that they are done. */
+    /** The request times of the removals and demotions of voters that have not been confirmed yet. */
     private final List<Duration> openReductions = new ArrayList<>();
 
-    /** What is to be known of the member on a host. */
+    /** The operator's notes on the member of one host. */
     private static final class HostRecord {
-        /** The addresses of the other hosts that its last start by joining was given. */
+        /** The addresses that this member was given when it was last started as a joiner. */
         List<String> given = List.of();
 
-        /** Whether it is to join, since it came later, left, or lost what it had. */
+        /** Whether this member is started as a joiner, because it was added later, has left, or has lost its data. */
         private boolean joins;
 
-        /** The id under which it lost its disk, until that is removed; 0 for none. */
+        /**
+         * The id that this member had when it lost its disk, until that id is removed from the cluster; otherwise 0.
+         */
         private long lostId;
 
-        /** Whether it takes the place of the one that lost its disk, instead of waiting for its removal. */
+        /** Whether the new member replaces the id that lost its disk, instead of waiting until that id is removed. */
         private boolean replaces;
 
-        /** Its id if its disk has recordDamage, until it refuses that; 0 for none. */
+        /** This member's id while its disk is damaged and it has not yet refused to start on that disk; otherwise 0. */
         private long damagedId;
 
-        /** Whether its cluster was replaced by another one, so that it is not started again. */
+        /** Whether this member's cluster was replaced by a new one, so that the member is not restarted. */
         private boolean retired;
     }
 
@@ -63,16 +66,16 @@ public final class Operator {
         }
     }
 
-    // ---- who is a member
+    // ---- the state of the cluster
 
-    /** The members as the leader knows them; empty if nobody leads. */
+    /** Returns the members as the leader knows them, or an empty list if there is no leader. */
     public List<Member> members() {
         int leader = cluster.leader();
         Raft<?, ?, ?> raft = leader < 0 ? null : cluster.member(leader);
         return raft == null ? List.of() : raft.members();
     }
 
-    /** The leader's view of itself; null if nobody leads. */
+    /** Returns the leader's view of its own state, or null if there is no leader. */
     @Nullable
     public NodeView leader() {
         int leader = cluster.leader();
@@ -80,7 +83,7 @@ public final class Operator {
         return node == null ? null : node.view();
     }
 
-    /** The host that has an address; -1 if none does. */
+    /** Returns the number of the host that has an address, or -1 if no host has it. */
     public int hostOf(String address) {
         for (int i = 0; i < processes.hosts(); i++) {
             if (processes.address(i).equals(address)) {
@@ -90,13 +93,16 @@ public final class Operator {
         return -1;
     }
 
-    /** Tells whether a member of the cluster runs on a host. */
+    /** Tells whether a member runs on a host and the leader lists it as part of the cluster. */
     public boolean isMember(int host) {
         Raft<?, ?, ?> raft = cluster.member(host);
         return raft != null && members().stream().anyMatch(member -> member.id() == raft.id());
     }
 
-    /** Tells whether every member runs and has applied what the leader has. */
+    /**
+     * Tells whether every member runs and has applied all committed entries, and no member with a lost disk awaits
+     * removal.
+     */
     public boolean isHealthy() {
         return hostRecords.stream().allMatch(hostRecord -> hostRecord.lostId == 0) && isCaughtUp();
     }
@@ -104,7 +110,7 @@ public final class Operator {
     private boolean isCaughtUp() {
         NodeView leader = leader();
         List<Member> members = members();
-        // A joint configuration bears fewer voters that are down than its members make believe.
+        // A joint configuration tolerates fewer failed voters than the list of members suggests.
         if (leader == null || members.isEmpty() || leader.configuration().isJoint()) {
             return false;
         }
@@ -121,25 +127,28 @@ public final class Operator {
         return true;
     }
 
-    /** Tells whether a host still has all that its member stored. A loss does not concern the member that has joined since. */
+    /**
+     * Tells whether a host still has all the data that its member stored. A disk that was lost under an earlier id does
+     * not count.
+     */
     public boolean hasIntactDisk(int host) {
         HostRecord hostRecord = hostRecords.get(host);
         return (hostRecord.lostId == 0 || hostRecord.lostId != cluster.id(host)) && hostRecord.damagedId == 0;
     }
 
-    // ---- what may be taken
+    // ---- losses that the cluster can afford
 
     /**
-     * Tells whether all that is committed is on every member, all go by the same configuration, and nothing is lost that
-     * was not replaced: then one member may lose what it has stored.
+     * Tells whether the cluster can afford that one member loses its data. That requires that every member has all
+     * committed entries and the same configuration, and that all earlier losses were repaired.
      */
     public boolean canLoseADisk() {
         return canLoseVoters(0) && isCaughtUp();
     }
 
     /**
-     * Tells whether so many voters may become none. What was asked for before may still be under way, and whoever lost
-     * its disk votes no more: one too many would be the end of any cluster.
+     * Tells whether the cluster can afford {@code count} fewer voters. It cannot while an earlier reduction may still
+     * be in progress or a disk is lost or damaged, because one voter too few would cost the majority for good.
      */
     public boolean canLoseVoters(int count) {
         NodeView leader = leader();
@@ -152,8 +161,8 @@ public final class Operator {
     }
 
     /**
-     * Tells whether somebody may ask for a voter less. The cluster refuses when too few of the others answer; but that a log
-     * has recordDamage nobody can know who asks its member.
+     * Tells whether a fault may request the removal or demotion of a voter. The cluster itself refuses if too few other
+     * voters answer. It cannot detect a damaged disk of a running member, so no disk may be damaged.
      */
     public boolean mayAskForFewerVoters() {
         NodeView leader = leader();
@@ -162,50 +171,57 @@ public final class Operator {
                 && hostRecords.stream().allMatch(hostRecord -> hostRecord.damagedId == 0);
     }
 
-    /** A change was asked for by which voters become none; {@code done} ends with what came of it. */
+    /**
+     * Records a request that removes or demotes voters. It counts as in progress until {@code done} succeeds or a time
+     * limit passes.
+     */
     public void onVoterReduction(CompletableFuture<?> done) {
         Duration since = processes.time();
         openReductions.add(since);
         var unused = done.thenRun(() -> openReductions.remove(since));
     }
 
-    // ---- what is wrong with whom
+    // ---- records of faults
 
-    /** A host is new, and its member is to join. */
+    /** Records that a host was added, whose member is to start as a joiner. */
     public void onHostAdded() {
         HostRecord hostRecord = new HostRecord();
         hostRecord.joins = true;
         hostRecords.add(hostRecord);
     }
 
-    /** The disk of the member with an id was lost. */
+    /** Records that the member with this id has lost the disk of its host. */
     public void onDiskLost(int host, long id) {
         hostRecords.get(host).lostId = id;
-        // A founder that was listed alone would begin a second cluster, which is a fault of its own.
+        // A founder that is listed alone would start a second cluster on its empty disk. EMPTY_FOUNDER tests that case.
         hostRecords.get(host).joins |= firstHosts == 1;
     }
 
-    /** A member that lost its disk joins at once, and may say whose place it takes. */
+    /**
+     * Makes a member that lost its disk start as a joiner. With {@code replaces}, it names the old id that it replaces.
+     */
     public void rejoinAtOnce(int host, boolean replaces) {
         hostRecords.get(host).joins = true;
         hostRecords.get(host).replaces = replaces;
     }
 
-    /** The disk of the member with an id is about to rot; 0 when it has not. */
+    /** Records the id of the member whose disk is about to be damaged. An id of 0 records that no damage was done. */
     public void setDamagedId(int host, long id) {
         hostRecords.get(host).damagedId = id;
     }
 
-    /** The cluster is replaced by one that has only the member on this host. */
+    /**
+     * Records that the cluster is replaced by a new one on this host, so that {@link #repair} restarts no other host.
+     */
     public void retireAllBut(int host) {
         for (int other = 0; other < hostRecords.size(); other++) {
             hostRecords.get(other).retired = other != host;
         }
     }
 
-    // ---- what is done about it
+    // ---- repairs
 
-    /** Starts a member again, as one would who reads what it said when it stopped. */
+    /** Starts the member on a host. If its last start failed, this first follows the advice of the error message. */
     public void start(int host) {
         HostRecord hostRecord = hostRecords.get(host);
         if (cluster.startFailure(host) instanceof StartException failure) {
@@ -217,7 +233,7 @@ public final class Operator {
             }
         }
         if (hostRecord.damagedId != 0 && cluster.startFailure(host) instanceof StorageException) {
-            // It says what to do: remove it, and let it join again with an empty directory.
+            // The error advises removing the member, and letting it join again with an empty directory.
             onDiskLost(host, hostRecord.damagedId);
             hostRecord.damagedId = 0;
             processes.host(host).replaceDisk();
@@ -241,8 +257,8 @@ public final class Operator {
     }
 
     /**
-     * Tells whether a running joiner was not given the new address of a first member, whose own list names no joiners. As
-     * the guide says, one of the two must then be told where the other listens.
+     * Tells whether an initial member has moved to an address that a running joiner was not given. An initial member's
+     * own list names no joiners, so, as the guide says, one of the two must be told where the other listens.
      */
     private boolean isUnknownToAJoiner(int first) {
         return cluster.id(first) != 0
@@ -252,7 +268,10 @@ public final class Operator {
                                 && !hostRecords.get(joiner).given.contains(processes.address(first)));
     }
 
-    /** Starts some of those that are down, and goes on with replacing who lost its disk. */
+    /**
+     * Restarts each host that is down with a probability of one half, and asks to remove members that have lost their
+     * disks.
+     */
     public void restartSome(SplittableRandom random) {
         for (int host = 0; host < processes.hosts(); host++) {
             if (!processes.isUp(host) && random.nextBoolean()) {
@@ -262,7 +281,9 @@ public final class Operator {
         removeLost();
     }
 
-    /** Starts all that are down and belong to the cluster, and ends what was left half done. */
+    /**
+     * Restarts all members that are down, removes those that have lost their disks, and leaves a joint configuration.
+     */
     public void repair() {
         removeLost();
         leaveJoint();
@@ -283,7 +304,10 @@ public final class Operator {
         }
     }
 
-    /** What lost its disk is a member no more: its id is removed before it comes back as another one. */
+    /**
+     * Asks the leader to remove the ids that have lost their disks. Once an id is gone, its host may join under a new
+     * one.
+     */
     private void removeLost() {
         for (HostRecord hostRecord : hostRecords) {
             long id = hostRecord.lostId;

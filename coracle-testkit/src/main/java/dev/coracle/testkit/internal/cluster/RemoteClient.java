@@ -14,8 +14,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link RaftClient} or {@link ClusterClient} in a process of its own. After several failures in a row it is closed and
- * opened with the hosts' current addresses, since all members that it knew may have moved.
+ * Keeps a {@link RaftClient} or {@link ClusterClient} in a process of its own. After several failures in a row, the
+ * client is replaced by one with the hosts' current addresses, because all members that it knew may have moved.
  */
 public final class RemoteClient<T> {
     private static final int MAX_FAILURES = 4;
@@ -44,7 +44,7 @@ public final class RemoteClient<T> {
         return client;
     }
 
-    /** Notes how a call of the current client ends, and returns the call. */
+    /** Counts the outcome of a call towards the replacement of the current client, and returns the same call. */
     public <V extends @Nullable Object> CompletableFuture<V> track(CompletableFuture<V> call) {
         T asked = get();
         var unused = call.whenComplete((result, failure) -> {
@@ -60,7 +60,10 @@ public final class RemoteClient<T> {
         return call;
     }
 
-    /** An operator can look at a cluster without a leader, which does not bind the client. */
+    /**
+     * Tells whether a cluster without a leader could have given this result. Such an answer does not bind a client to
+     * its cluster.
+     */
     private static boolean mayBeWithoutLeader(@Nullable Object result) {
         if (result instanceof List<?> list) {
             return list.stream()
@@ -72,7 +75,10 @@ public final class RemoteClient<T> {
                         && verification.digests().isEmpty());
     }
 
-    /** An address passes to another cluster of the same name. A client without a first answer could not tell the two apart. */
+    /**
+     * Closes the client unless its cluster has answered it. Call this before another cluster of the same name takes
+     * over an address, because a client without a first answer cannot tell the two clusters apart.
+     */
     public void discardIfUnanswered() {
         if (!answered) {
             discard();

@@ -33,7 +33,7 @@ public final class StoreCluster {
 
     private BiConsumer<SimProcess, Store> afterStart = (process, store) -> {};
 
-    /** A world without hosts. */
+    /** Creates a store in which no member runs yet. */
     public StoreCluster(
             Processes processes,
             Duration leaseTtl,
@@ -62,20 +62,18 @@ public final class StoreCluster {
         afterStart.accept(process, store);
     }
 
-    /** Sets who hears of the store of each member that starts. */
+    /** Sets a callback that gets the process and the store of each member that has started. */
     void setAfterStart(BiConsumer<SimProcess, Store> listener) {
         afterStart = listener;
     }
 
-    /** The members' hosts, for faults, restarts and the passing of time. */
     public Cluster<?, ?> cluster() {
         return cluster;
     }
 
     /**
-     * The store of the member on a host. Time passes while that member is starting.
-     *
-     * @throws IllegalStateException if no member runs there
+     * Returns the store of the member on a host. If that member is still starting, simulated time passes until it has
+     * started.
      */
     public Store member(int host) {
         processes.runUntil(() -> !cluster.isStarting(host), Timing.RECOVERY_LIMIT);

@@ -7,7 +7,7 @@ import dev.coracle.testkit.internal.world.SimProcess;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
-/** A simulated process with a store, as its users see it. */
+/** Implements {@link UserProcess} for a simulated process that runs a member of a store or is connected to one. */
 public final class StoreProcess implements UserProcess {
     private final SimProcess process;
     private final Store store;
@@ -25,7 +25,7 @@ public final class StoreProcess implements UserProcess {
         return process;
     }
 
-    /** Whether the process is sure to know its cluster, and so talks to no other one. */
+    /** Tells whether the cluster has answered this process. From then on, the process talks to no other cluster. */
     boolean wasAnswered() {
         return answered;
     }
@@ -77,7 +77,7 @@ public final class StoreProcess implements UserProcess {
 
     @Override
     public void expectEnd(String call, Duration limit, CompletableFuture<?> outcome) {
-        // The clock of a connected process may be slower than CallTracker allows for.
+        // Add a tenth: the clock of a connected process may be slower than CallTracker allows for.
         calls.watch(process, call, Duration.ofNanos(limit.toNanos() / 10 * 11), outcome);
     }
 

@@ -14,9 +14,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** The processes of a simulated store: its members, and some that connect and are replaced when they end. */
+/**
+ * The processes that use a simulated store: its members, and some connected processes, which are replaced when they
+ * end.
+ */
 public final class StoreProcesses {
-    /** Two seconds for the cluster's confirmation, and as long for closing a member. */
+    /**
+     * How long closing a store may take: two seconds for the cluster's confirmation, and two more to close a member.
+     */
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(4);
 
     private final StoreCluster stores;
@@ -54,14 +59,17 @@ public final class StoreProcesses {
         return running().stream().filter(connected::containsKey).toList();
     }
 
-    /** Does something with the member on a host, if one runs. */
+    /** Passes the process of the member on a host to an action. Does nothing if no member runs there. */
     public void onMember(int host, Consumer<UserProcess> action) {
         running().stream()
                 .filter(each -> each.process().host().equals(processes.host(host)))
                 .forEach(action);
     }
 
-    /** Starts processes in place of those that have ended, or that were given the address of none of these members. */
+    /**
+     * Kills the connected processes that know the address of none of these members, and starts new processes for all
+     * that have ended.
+     */
     public void replaceConnected(List<Member> members) {
         List<String> addresses = members.stream().map(Member::address).toList();
         connected.forEach((process, given) -> {
@@ -76,17 +84,20 @@ public final class StoreProcesses {
         }
     }
 
-    /** Another cluster is about to take an address. A process without a first answer could not tell the two apart. */
+    /**
+     * Kills the connected processes that the cluster has never answered. They could not tell their cluster from another
+     * one that takes over an address.
+     */
     public void killUnanswered() {
         connected().stream().filter(process -> !process.wasAnswered()).forEach(this::kill);
     }
 
-    /** Ends a connected process. */
+    /** Kills a connected process. */
     public void kill(StoreProcess victim) {
         victim.process().host().kill();
     }
 
-    /** Closes a process's store while its threads use it. The process ends afterwards. */
+    /** Closes a process's store while its threads still use it. The process ends afterwards. */
     public void close(StoreProcess victim) {
         var unused = cluster.calls().block(victim.process(), "Store.close/0", CLOSE_LIMIT, () -> {
             victim.close();

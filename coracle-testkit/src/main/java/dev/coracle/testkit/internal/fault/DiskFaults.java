@@ -47,7 +47,7 @@ public final class DiskFaults {
         };
     }
 
-    /** Lets one of the next writes fail, perhaps after some of its bytes. */
+    /** Makes one of the next writes to a host's disk fail, possibly after some of its bytes were written. */
     private void failWrite(int host, SplittableRandom random) {
         int[] left = {random.nextInt(10)};
         boolean partly = random.nextBoolean();

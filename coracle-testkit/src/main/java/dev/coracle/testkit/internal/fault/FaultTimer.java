@@ -7,9 +7,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Schedules faults and their repairs. While it is held, nothing breaks and nothing heals. */
+/**
+ * Schedules the steps of faults and their repairs. While the timer is held, all of them are postponed, so that nothing
+ * breaks and nothing is repaired.
+ */
 public final class FaultTimer {
-    /** The length of a fault that lasts until its repair is run. */
+    /** The duration to give a fault that should last until it is explicitly repaired. */
     public static final Duration UNTIL_REPAIRED = Duration.ofDays(1);
 
     private final Processes processes;
@@ -45,7 +48,7 @@ public final class FaultTimer {
         after(Duration.ofNanos(random.nextLong(6 * Timing.ELECTION_NANOS)), repair);
     }
 
-    /** Notes that the run's faults are over, so that nothing may break from now on. */
+    /** Records that the run's phase of faults is over, so that no further fault may be injected. */
     public void end() {
         ended = true;
     }

@@ -2,13 +2,12 @@ package dev.coracle.testkit.internal.fault;
 
 import dev.coracle.testkit.Fault;
 import dev.coracle.testkit.internal.base.Timing;
-import dev.coracle.testkit.internal.nemesis.Nemesis;
 import dev.coracle.testkit.internal.world.Processes;
 import dev.coracle.testkit.internal.world.SimulatedNetwork;
 import java.time.Duration;
 import java.util.SplittableRandom;
 
-/** What a {@link Nemesis} does to the network of a cluster. */
+/** Cuts, resets, slows down and disturbs the links between hosts. */
 public final class NetworkFaults {
     private final Processes processes;
     private final SimulatedNetwork network;
@@ -71,7 +70,7 @@ public final class NetworkFaults {
         };
     }
 
-    /** Cuts the hosts into two parts. */
+    /** Splits the hosts at random into two groups that cannot reach each other. */
     public void partition(SplittableRandom random) {
         boolean[] left = new boolean[processes.hosts()];
         for (int i = 0; i < left.length; i++) {
@@ -86,7 +85,7 @@ public final class NetworkFaults {
         }
     }
 
-    /** Cuts the hosts into two parts, but for one that reaches everybody. */
+    /** Cuts random links between the hosts, but none of the host {@code middle}, which still reaches all others. */
     private void bridge(int middle, SplittableRandom random) {
         for (int from = 0; from < processes.hosts(); from++) {
             boolean left = random.nextBoolean();
@@ -98,7 +97,7 @@ public final class NetworkFaults {
         }
     }
 
-    /** Lets a host hear nothing of the others; they hear it. */
+    /** Cuts all links to a host. The other hosts still receive its messages. */
     public void deafen(int host) {
         for (int other = 0; other < processes.hosts(); other++) {
             if (other != host) {
@@ -107,7 +106,9 @@ public final class NetworkFaults {
         }
     }
 
-    /** Refuses the connections of most hosts to one host, and mostly its connections to them too. */
+    /**
+     * Makes a firewall refuse most other hosts' connections to a host, and usually that host's connections to them too.
+     */
     public void refuseConnections(int host, SplittableRandom random) {
         for (int other = 0; other < processes.hosts(); other++) {
             if (other != host && random.nextInt(8) > 0) {
@@ -119,7 +120,7 @@ public final class NetworkFaults {
         }
     }
 
-    /** Lets a link break and mend so many times. */
+    /** Cuts and repairs the link between two hosts {@code times} times, at random intervals. */
     private void flap(int from, int to, int times, SplittableRandom random) {
         if (timer.hasEnded() || times == 0) {
             return;
@@ -138,7 +139,7 @@ public final class NetworkFaults {
         processes.cut(to, from);
     }
 
-    /** Mends one direction between two hosts. */
+    /** Repairs one direction of the link between two hosts. */
     private void mend(int from, int to) {
         network.mend(processes.address(from), processes.address(to));
     }
@@ -148,19 +149,19 @@ public final class NetworkFaults {
         network.reset(processes.address(host), processes.address(other));
     }
 
-    /** Lets one direction be slower by up to so long; 0 ends it. */
+    /** Adds a random delay of up to {@code nanos} to one direction of a link. A value of 0 removes the delay. */
     private void slowDown(int from, int to, long nanos) {
         network.slowDown(processes.address(from), processes.address(to), nanos);
     }
 
-    /** Lets frames be late and out of order. */
+    /** Makes frames on all links arrive late and out of order. */
     private void slowDownAll(SplittableRandom random) {
         SimulatedNetwork.Conditions conditions = network.conditions();
         conditions.maxDelayNanos = 500_000 + random.nextLong(Timing.ELECTION_NANOS / 2);
         conditions.slow = random.nextInt(100);
     }
 
-    /** Lets frames be lost, doubled, repeated from earlier, or damaged. */
+    /** Makes all links lose, duplicate, replay and damage some frames. */
     private void worsen(SplittableRandom random) {
         SimulatedNetwork.Conditions conditions = network.conditions();
         conditions.lost = random.nextInt(200);
@@ -169,7 +170,7 @@ public final class NetworkFaults {
         conditions.damaged = random.nextInt(50);
     }
 
-    /** Resets a host's connections so many times, a few milliseconds apart. */
+    /** Resets all connections of a host {@code times} times, a few milliseconds apart. */
     private void resets(int host, int times, SplittableRandom random) {
         if (timer.hasEnded() || times == 0) {
             return;

@@ -12,7 +12,7 @@ public final class ProcessFaults {
     private final Processes processes;
     private final FaultTimer timer;
 
-    /** Whether clocks may also jump, which breaks the assumption of leases. */
+    /** Whether clocks may jump as well as drift. Leases assume that they do not jump. */
     private final boolean clocksJump;
 
     public ProcessFaults(Processes processes, FaultTimer timer, boolean clocksJump) {

@@ -16,19 +16,22 @@ import java.util.SplittableRandom;
 import java.util.function.LongConsumer;
 
 /**
- * Checks {@link Invariant#MAJORITY_SERVES} in the middle of the faults. A trial heals a bare majority of the voters and the
- * links between them, keeps every other host as broken as it is, and writes until a write succeeds.
+ * Checks {@link Invariant#MAJORITY_SERVES} while faults are in progress. A trial repairs a bare majority of the voters
+ * and the links between them, keeps all other hosts broken, and then sends writes until one succeeds.
  */
 public final class AvailabilityCheck {
-    /** How many election timeouts a healthy majority may take. */
+    /** The number of election timeouts within which a healthy majority must complete a write. */
     public static final int ELECTION_TIMEOUTS = 20;
 
-    /** A trial ends without a verdict after so many election timeouts, if members of its majority keep leaving or stopping. */
-    private static final int LONGEST = 3 * ELECTION_TIMEOUTS;
+    /**
+     * A trial ends without a verdict after this many election timeouts. That happens if members of its majority keep
+     * leaving or stopping.
+     */
+    private static final int MAX_STEPS = 3 * ELECTION_TIMEOUTS;
 
     private static final Duration ELECTION_TIMEOUT = Duration.ofNanos(Timing.ELECTION_NANOS);
 
-    /** Writes by way of a host; {@code done} gets the entry's index if that succeeds. */
+    /** Sends a write through the member on a host. If the write succeeds, {@code done} gets the index of its entry. */
     public interface Writer {
         void write(int host, LongConsumer done);
     }
@@ -47,14 +50,19 @@ public final class AvailabilityCheck {
         this.writer = writer;
     }
 
-    /** Runs a trial, with a majority that does without the host {@code victim} if it can. */
+    /**
+     * Starts a trial that a healthy majority can write. The majority leaves out the host {@code victim} if possible.
+     */
     void check(int victim, SplittableRandom random) {
         new Trial(List.of(victim), random, index -> timer.release()).step();
     }
 
-    /** Runs a trial, asks for a change of members, and checks {@link Invariant#NEW_VOTERS_STORE} before anything heals. */
+    /**
+     * Starts a trial that a majority without the {@code victims} can write. Then runs the membership {@code change},
+     * and checks {@link Invariant#NEW_VOTERS_STORE} before any fault is repaired.
+     */
     void checkChange(List<Integer> victims, SplittableRandom random, Runnable change) {
-        // The wait lets changes take effect whose voters were checked before the trial.
+        // Wait first, so that membership changes that were approved before the trial can take effect.
         LongConsumer settle = index -> processes.after(ELECTION_TIMEOUT.multipliedBy(3), () -> judge(change, index));
         new Trial(victims, random, settle).step();
     }
@@ -84,14 +92,14 @@ public final class AvailabilityCheck {
     }
 
     private final class Trial {
-        /** The hosts in the order in which they are healed. */
+        /** All hosts, in the order in which the trial picks them for its majority. */
         private final List<Integer> candidates = new ArrayList<>();
 
         private final List<Integer> healthy = new ArrayList<>();
         private final LongConsumer served;
         private int steps;
 
-        /** The election timeouts since the last host was healed or started. */
+        /** The number of election timeouts since a host of the majority was last repaired or started. */
         private int waited;
 
         private boolean over;
@@ -112,7 +120,7 @@ public final class AvailabilityCheck {
             if (over) {
                 return;
             }
-            if (++steps > LONGEST || !healMajority()) {
+            if (++steps > MAX_STEPS || !healMajority()) {
                 over = true;
                 timer.release();
                 return;
@@ -136,8 +144,9 @@ public final class AvailabilityCheck {
         }
 
         /**
-         * During a change, members count votes by the configuration that each has applied, so a majority of each of these is
-         * healed as far as its members still exist. False if too many disks of the newest configuration are lost.
+         * Repairs and starts enough hosts for a majority. During a membership change, members may use different
+         * configurations, so a majority of each is repaired as far as its members still exist. Returns false if the
+         * newest configuration has lost too many disks.
          */
         private boolean healMajority() {
             boolean possible = healMajority(cluster.raftChecker().committedBy());

@@ -19,11 +19,14 @@ import java.util.EnumSet;
 import java.util.Set;
 import java.util.SplittableRandom;
 
-/** What a {@link Nemesis} does to {@link DiskMachines} alone. Each fault comes with a checkpoint or a transfer that meets it. */
+/**
+ * Injects the faults that concern only state machines on disk. Each fault also causes a checkpoint or a transfer for
+ * the fault to hit.
+ */
 public final class CheckpointFaults {
     public static final Set<Fault> ALL = EnumSet.range(Fault.FAILED_CHECKPOINT, Fault.NEW_LEADER_IN_TRANSFER);
 
-    /** About as many operations on its disk as a member needs to take or to receive a checkpoint. */
+    /** Roughly the number of disk operations that a member needs to take or receive a checkpoint. */
     private static final int OPERATIONS = 50;
 
     private final Cluster<?, ?> cluster;
@@ -49,7 +52,7 @@ public final class CheckpointFaults {
         this.timer = timer;
     }
 
-    /** Plans the rolling upgrade of a cluster that begins on the heap. */
+    /** Schedules the rolling upgrade that moves the members from the heap to the disk, if they began on the heap. */
     void begin(SplittableRandom random) {
         within(8, random, () -> {
             machines.setStartsOnHeap(false);
@@ -134,7 +137,10 @@ public final class CheckpointFaults {
         return true;
     }
 
-    /** Hands leadership to a third host, or ends the leader's process. The receiver's may end once it has stored a snapshot. */
+    /**
+     * Transfers leadership to a third host or kills the leader, while {@code receiver} receives a snapshot. Sometimes
+     * it also kills the receiver just after it has stored its next snapshot.
+     */
     private void changeLeader(int receiver, SplittableRandom random) {
         int leader = cluster.leader();
         int third = random.nextInt(processes.hosts());
@@ -165,7 +171,7 @@ public final class CheckpointFaults {
         });
     }
 
-    /** Prepares a fault just before a host takes a checkpoint, or is sent one. */
+    /** Makes a host take or receive a checkpoint, and runs {@code prepare} just before that to set up a fault. */
     private void amidCheckpoint(int host, SplittableRandom random, Runnable prepare) {
         if (host == cluster.leader() || random.nextInt(3) == 0) {
             prepare.run();
@@ -175,7 +181,10 @@ public final class CheckpointFaults {
         }
     }
 
-    /** Cuts a host off while the leader goes on and takes a snapshot. */
+    /**
+     * Isolates a host while the leader commits entries and takes a snapshot. {@code atReturn} runs just before the host
+     * is reconnected.
+     */
     private void leaveBehind(int host, SplittableRandom random, Runnable atReturn) {
         int leader = cluster.leader();
         if (leader < 0 || leader == host) {
@@ -191,7 +200,7 @@ public final class CheckpointFaults {
         });
     }
 
-    /** Acts so many operations after the next one on a checkpoint. */
+    /** Runs an action at a disk operation: the one {@code operation} places after the next access to a checkpoint. */
     private static void atOperation(SimDisk disk, int operation, Runnable action) {
         int[] count = {0};
         disk.setFault((SimDisk.Operation kind, Path path) -> {

@@ -18,7 +18,10 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** What a {@link Nemesis} does to the disks of a cluster, as far as its {@link Operator} can spare them. */
+/**
+ * Destroys or damages data that a member has stored, but only when the {@link Operator} says that the cluster can
+ * afford it.
+ */
 public final class DataLossFaults {
     private static final int MAX_POLLS = 100;
 
@@ -32,7 +35,9 @@ public final class DataLossFaults {
         this.operator = operator;
     }
 
-    /** Takes a member's disk, if one can be spared, and gives it an empty one. */
+    /**
+     * Replaces a member's disk by an empty one. Returns false, and does nothing, if the cluster cannot afford the loss.
+     */
     public boolean lose(int host) {
         Raft<?, ?, ?> raft = cluster.member(host);
         if (raft == null || !operator.canLoseADisk()) {
@@ -44,7 +49,7 @@ public final class DataLossFaults {
         return true;
     }
 
-    /** Closes a member, after which its whole log is known to be durable, and flips a bit of it. */
+    /** Closes a member, so that its whole log is known to be durable, and then flips a bit in that log. */
     boolean rotLog(int host, SplittableRandom random) {
         if (!reserveForDamage(host)) {
             return false;
@@ -68,7 +73,7 @@ public final class DataLossFaults {
         return true;
     }
 
-    /** Flips a bit of a member's newest snapshot, while the member runs or after killing it. */
+    /** Flips a bit in a member's newest snapshot, either while the member runs or after killing it. */
     boolean rotSnapshot(int host, SplittableRandom random) {
         if (!reserveForDamage(host)) {
             return false;
@@ -89,7 +94,10 @@ public final class DataLossFaults {
         return true;
     }
 
-    /** Flips a bit of one of the files of a member's checkpoint, or removes the file. {@link #reserveForDamage} must have allowed it. */
+    /**
+     * Flips a bit in a file of a member's checkpoint, or removes the file. {@link #reserveForDamage} must have returned
+     * true.
+     */
     void damageCheckpoint(int host, boolean removes, SplittableRandom random) {
         SimDisk disk = processes.host(host).disk();
         Path path = anyCheckpointFile(disk, random);
@@ -101,7 +109,10 @@ public final class DataLossFaults {
         recordDamage(host, found && (removes || disk.rot(path, random.nextInt(size), random.nextInt(8))));
     }
 
-    /** Lets all reads of one file of a checkpoint fail. A table is the same file in later checkpoints. */
+    /**
+     * Makes all reads of one file of a checkpoint fail. If the file is a table, its links in later checkpoints fail
+     * too.
+     */
     void failCheckpointReads(int host, SplittableRandom random) {
         SimDisk disk = processes.host(host).disk();
         Path file = anyCheckpointFile(disk, random);
@@ -118,13 +129,13 @@ public final class DataLossFaults {
     private static Path anyCheckpointFile(SimDisk disk, SplittableRandom random) {
         Path path = MemberFiles.CHECKPOINTS;
         for (List<String> names = disk.durableNames(path); !names.isEmpty(); names = disk.durableNames(path)) {
-            // Later names are preferred: the newest checkpoint, and its tables.
+            // Prefer names that sort later, which lead to the newest checkpoint and its tables.
             path = path.resolve(names.get(Math.max(random.nextInt(names.size()), random.nextInt(names.size()))));
         }
         return path;
     }
 
-    /** Cuts a host's power, and flips a bit behind the end of its log. */
+    /** Cuts a host's power, and flips a bit in the unused space after the end of its log. */
     void rotTail(int host, SplittableRandom random) {
         SimDisk disk = processes.host(host).disk();
         processes.crash(host);
@@ -134,7 +145,10 @@ public final class DataLossFaults {
         }
     }
 
-    /** Tells whether a disk may rot, which may cost the member on it all that it has. */
+    /**
+     * Returns whether the cluster can afford to lose all data of a host. If so, tells the operator that its disk is
+     * about to be damaged.
+     */
     boolean reserveForDamage(int host) {
         Raft<?, ?, ?> raft = cluster.member(host);
         if (raft == null || !operator.canLoseADisk()) {
@@ -153,13 +167,13 @@ public final class DataLossFaults {
         }
     }
 
-    private void whenDown(int host, int looks, Runnable action) {
+    private void whenDown(int host, int pollsLeft, Runnable action) {
         if (!processes.isUp(host)) {
             action.run();
-        } else if (looks == 0) {
+        } else if (pollsLeft == 0) {
             operator.setDamagedId(host, 0);
         } else {
-            processes.after(Duration.ofMillis(1), () -> whenDown(host, looks - 1, action));
+            processes.after(Duration.ofMillis(1), () -> whenDown(host, pollsLeft - 1, action));
         }
     }
 

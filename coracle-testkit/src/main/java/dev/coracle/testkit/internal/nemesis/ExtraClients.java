@@ -2,11 +2,11 @@ package dev.coracle.testkit.internal.nemesis;
 
 import java.util.SplittableRandom;
 
-/** Clients who come when the nemesis wants them, each for one thing. */
+/** Lets a fault send client requests to a chosen member at a chosen moment, in addition to the regular workload. */
 public interface ExtraClients {
-    /** So many ask a member for this and that, at once. */
+    /** Sends {@code times} requests at once to the member on a host. */
     void ask(int host, int times, SplittableRandom random);
 
-    /** Everything that there is to be read is read from a member. */
+    /** Sends the member on a host the queries that would show if its state is stale. */
     void readAll(int host);
 }

@@ -15,9 +15,15 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
 
-/** The faults that put leases to the test, and so last about a TTL. Most inject the processes that connect to a store. */
+/**
+ * Injects the faults that test a store's leases, and therefore last about as long as a lease's TTL. Most of them hit
+ * the processes that are connected to the store.
+ */
 public final class HolderFaults {
-    /** A member's clock may be fast by a tenth, so the rates then differ by just under the third that leases allow. */
+    /**
+     * The drift of the slowest clock of a holder. A member's clock may be fast by a tenth, so the two rates then differ
+     * by just under the third that leases tolerate.
+     */
     private static final int SLOWEST_PARTS_PER_MILLION = -170_000;
 
     private final Cluster<?, ?> cluster;
@@ -54,12 +60,12 @@ public final class HolderFaults {
                 .toList();
     }
 
-    /** What was done, and how often. */
+    /** Returns how often each fault was injected. */
     public Map<Fault, Integer> done() {
         return done;
     }
 
-    /** Does something to one process. */
+    /** Injects one random fault into one random process. */
     public void inject(SplittableRandom random) {
         if (faults.isEmpty()) {
             return;
@@ -69,7 +75,7 @@ public final class HolderFaults {
             hangLeadersMachine(random);
             return;
         }
-        // The members suffer all other faults from the nemesis.
+        // The Nemesis injects all other faults into the members, so only CLOSE may hit a member here.
         List<StoreProcess> victims = fault == Fault.CLOSE ? storeProcesses.running() : storeProcesses.connected();
         if (victims.isEmpty()) {
             return;
@@ -80,7 +86,10 @@ public final class HolderFaults {
         inject(fault, victim, random);
     }
 
-    /** Keeps the leader from applying the renewals that it commits, until it takes their leases for expired. */
+    /**
+     * Hangs the leader's state machine for longer than a TTL. The leader commits renewals but does not apply them, so
+     * their leases look expired to it.
+     */
     private void hangLeadersMachine(SplittableRandom random) {
         int leader = cluster.leader();
         if (leader >= 0) {
@@ -100,8 +109,8 @@ public final class HolderFaults {
                 if (random.nextInt(3) == 0) {
                     victim.process().pause(random.nextLong(2 * ttlNanos));
                 } else {
-                    // The worst case for a lease: it wakes up with an old answer and a slow clock, and gets no newer
-                    // one.
+                    // The worst case for a lease: the holder wakes up with an old answer and a slow clock, and gets no
+                    // newer answer.
                     victim.process().pause(random.nextLong(ttlNanos / 5, ttlNanos / 2));
                     host.setDrift(SLOWEST_PARTS_PER_MILLION);
                     inject(Fault.ISOLATE, victim, random);

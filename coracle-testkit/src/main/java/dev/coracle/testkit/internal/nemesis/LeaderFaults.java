@@ -11,11 +11,11 @@ import java.time.Duration;
 import java.util.SplittableRandom;
 
 /**
- * Injects the faults after which a member may wrongly believe that it still leads or is up to date. Extra clients write at
- * the real leader and read at that member, so that a stale answer shows in the history.
+ * Injects the faults after which a member may wrongly believe that it still leads or is up to date. Extra clients write
+ * at the real leader and read at that member, so that a stale answer shows in the history.
  */
 final class LeaderFaults {
-    /** How often one run may probe an old leader for each kind of fault. */
+    /** The maximum number of times in one run that each kind of fault sends requests to a possibly deposed leader. */
     static final int MAX_PROBES = 12;
 
     private final Cluster<?, ?> cluster;
@@ -43,7 +43,10 @@ final class LeaderFaults {
         this.timer = timer;
     }
 
-    /** Pauses a process. A leader may hold a lease then, and has reads waiting when it wakes after the others have written. */
+    /**
+     * Pauses a process. If it is the leader, it is first read from so that it may hold a lease. It then wakes up to
+     * waiting reads, after the others have committed new writes.
+     */
     void freeze(int host, SplittableRandom random) {
         boolean leads = host == cluster.leader();
         if (leads) {
@@ -63,21 +66,24 @@ final class LeaderFaults {
         });
     }
 
-    /** Some time within so long something is asked of the leader, and soon after of one that may not lead any more. */
+    /**
+     * At a random time within {@code nanos}, sends requests to the current leader, and soon afterwards to the host
+     * {@code old}, which may wrongly believe that it still leads.
+     */
     private void probeOldLeader(int old, long nanos, SplittableRandom random) {
-        SplittableRandom mine = random.split();
-        timer.after(Duration.ofNanos(mine.nextLong(nanos)), () -> {
-            askLeader(1 + mine.nextInt(3), mine);
-            timer.after(Duration.ofNanos(mine.nextLong(Timing.ELECTION_NANOS / 5)), () -> {
+        SplittableRandom probeRandom = random.split();
+        timer.after(Duration.ofNanos(probeRandom.nextLong(nanos)), () -> {
+            askLeader(1 + probeRandom.nextInt(3), probeRandom);
+            timer.after(Duration.ofNanos(probeRandom.nextLong(Timing.ELECTION_NANOS / 5)), () -> {
                 if (!timer.hasEnded()) {
-                    extraClients.ask(old, 1, mine);
+                    extraClients.ask(old, 1, probeRandom);
                     extraClients.readAll(old);
                 }
             });
         });
     }
 
-    /** The same, now and then, so that clients have time for other things. */
+    /** Calls {@link #probeOldLeader} only sometimes, so that these requests do not dominate the run. */
     void maybeProbe(int old, SplittableRandom random) {
         if (probes < MAX_PROBES && random.nextInt(3) > 0) {
             probes++;
@@ -93,8 +99,8 @@ final class LeaderFaults {
     }
 
     /**
-     * Ends a process soon after it serves, so many times. After the last time it is cut off, and hears nothing but what it
-     * was sent before, while the others go on and it is asked.
+     * Kills and restarts a process {@code times} times in quick succession. After the last restart, the host is
+     * isolated and receives only replayed messages. It is then read from, while the other members commit new writes.
      */
     void crashLoop(int host, int times, SplittableRandom random) {
         processes.kill(host);
@@ -123,8 +129,8 @@ final class LeaderFaults {
     }
 
     /**
-     * Lets a leader hear nothing while it is asked for something, which the others may commit, until these have gone on so
-     * far that it needs a snapshot.
+     * Cuts all links to a leader while clients send it requests, which the others may still commit. The links are
+     * repaired when the others are so far ahead that the old leader needs a snapshot.
      */
     void leaveBehind(int leader, SplittableRandom random) {
         network.deafen(leader);
@@ -140,7 +146,10 @@ final class LeaderFaults {
         });
     }
 
-    /** Lets a leader that has just been read from, and may have a lease, hand leadership over and hear nothing of it. */
+    /**
+     * Reads from a leader so that it may hold a lease, and makes it transfer leadership. It then receives no messages,
+     * so it does not learn of its successor.
+     */
     void transferAndDeafen(int leader, SplittableRandom random) {
         extraClients.readAll(leader);
         timer.after(Duration.ofNanos(random.nextLong(Timing.ELECTION_NANOS / 10)), () -> {
@@ -157,7 +166,10 @@ final class LeaderFaults {
         });
     }
 
-    /** Makes a leader that has just been read from, and may have a lease, look dead. It is read from again soon. */
+    /**
+     * Reads from a leader so that it may hold a lease, and makes it look dead by refusing connections to it. Soon
+     * afterwards it is read from again.
+     */
     void refuseConnections(int leader, SplittableRandom random) {
         extraClients.readAll(leader);
         timer.after(Duration.ofNanos(random.nextLong(Timing.ELECTION_NANOS / 10)), () -> {

@@ -24,7 +24,10 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** What a {@link Nemesis} does to the members of a cluster and their leader, as far as its {@link Operator} can spare them. */
+/**
+ * Changes the membership and the leadership of a cluster, as far as the {@link Operator} says that the cluster can
+ * afford it. Methods that return a boolean tell whether the request was made.
+ */
 public final class MemberFaults {
     private static final int MAX_HOSTS = 9;
     private static final int MAX_MEMBERS = 7;
@@ -41,7 +44,7 @@ public final class MemberFaults {
         this.operator = operator;
     }
 
-    /** Hands leadership to somebody. */
+    /** Requests a transfer of leadership to a random member. */
     boolean transfer(int host, SplittableRandom random) {
         Raft<?, ?, ?> asked = cluster.member(host);
         List<Member> members = asked == null ? List.of() : asked.members();
@@ -58,7 +61,7 @@ public final class MemberFaults {
         return true;
     }
 
-    /** Makes a call at the member on a host, or the same call by a {@link ClusterClient}. */
+    /** Makes a call either at the member on a host or through a {@link ClusterClient}, chosen at random. */
     private CompletableFuture<?> ask(
             int host,
             SplittableRandom random,
@@ -75,7 +78,7 @@ public final class MemberFaults {
                 .make(console.process(), "ClusterClient." + call, timeout, () -> byClient.apply(client)));
     }
 
-    /** Tells a member to campaign. */
+    /** Tells the member on a host to start an election. */
     boolean campaign(int host) {
         Raft<?, ?, ?> raft = cluster.member(host);
         if (raft != null) {
@@ -95,7 +98,7 @@ public final class MemberFaults {
         return true;
     }
 
-    /** Lets a member leave. */
+    /** Asks the member on a host to leave the cluster. */
     boolean leave(int host) {
         Raft<?, ?, ?> raft = cluster.member(host);
         if (raft == null || !operator.mayAskForFewerVoters()) {
@@ -106,7 +109,7 @@ public final class MemberFaults {
         return true;
     }
 
-    /** Lets somebody ask for the removal of the member on a host. */
+    /** Asks a random member or the operator's client to remove the member on a host. */
     boolean remove(int host, SplittableRandom random) {
         Raft<?, ?, ?> target = cluster.member(host);
         if (target == null || !operator.mayAskForFewerVoters()) {
@@ -125,7 +128,7 @@ public final class MemberFaults {
         return true;
     }
 
-    /** Asks for the demotion of the member on a host, whatever state the others are in. */
+    /** Requests the demotion of the member on a host, whatever state the other members are in. */
     boolean demote(int host, SplittableRandom random) {
         boolean asks = cluster.id(host) != 0 && operator.mayAskForFewerVoters();
         if (asks) {
@@ -134,7 +137,7 @@ public final class MemberFaults {
         return asks;
     }
 
-    /** Asks for the promotion of the member on a host, whatever state it is in. */
+    /** Requests the promotion of the member on a host, whatever state that member is in. */
     void promote(int host, SplittableRandom random) {
         var unused = change(MemberChanges.none().promote(cluster.id(host)), random);
     }
@@ -148,7 +151,7 @@ public final class MemberFaults {
                 client -> client.change(changes));
     }
 
-    /** Asks for voters to become learners: at once, so that two make the configuration joint. */
+    /** Demotes the members on these hosts in one change. With two members, the configuration becomes joint. */
     boolean demote(List<Integer> hosts) {
         CompletableFuture<Boolean> done = new CompletableFuture<>();
         if (!operator.canLoseVoters(hosts.size()) || !change(hosts, ConfChangeType.ADD_LEARNER_NODE, done)) {
@@ -158,13 +161,15 @@ public final class MemberFaults {
         return true;
     }
 
-    /** Makes a learner a voter. */
+    /** Promotes a learner to a voter, if there is a learner. */
     boolean promote() {
         int host = learner();
         return host >= 0 && change(List.of(host), ConfChangeType.ADD_NODE, new CompletableFuture<>());
     }
 
-    /** Adds the leader as a voter again: a change in the log that every cluster can afford. */
+    /**
+     * Adds the leader as a voter again. This puts a configuration change into the log without changing the membership.
+     */
     void addLeaderAgain() {
         int leader = cluster.leader();
         if (leader >= 0) {
@@ -193,7 +198,10 @@ public final class MemberFaults {
                 .orElse(-1);
     }
 
-    /** Asks the leader for the same change of members on some hosts. */
+    /**
+     * Asks the leader, through raftify's service, for one change that applies {@code type} to the members on all these
+     * hosts.
+     */
     private boolean change(List<Integer> hosts, ConfChangeType type, CompletableFuture<Boolean> done) {
         List<String> addresses = new ArrayList<>();
         List<ConfChangeSingle> changes = new ArrayList<>();
@@ -226,7 +234,7 @@ public final class MemberFaults {
         return true;
     }
 
-    /** Lets so many new members join, as far as there is room; several ask for their ids at once. */
+    /** Starts up to {@code most} new members at once, within the limits on the numbers of hosts and members. */
     boolean join(int most) {
         int joined = 0;
         int members = operator.members().size();
@@ -239,7 +247,7 @@ public final class MemberFaults {
         return joined > 0;
     }
 
-    /** Who asks and does not wait for the answer. */
+    /** A callback for a request whose answer does not matter. */
     private static final class IgnoredReply<T> implements Reply<T> {
         @Override
         public void done(T result) {}

@@ -26,8 +26,8 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Does to a cluster what a seed decides, and mends it again. It stops short of what no cluster survives, as its {@link
- * Operator} knows: of those that vote, only one at a time may lose what it has stored.
+ * Injects random faults into a cluster and repairs them later, as the seed determines. It avoids faults that no cluster
+ * could survive: the {@link Operator} allows only one voter at a time to lose its data.
  */
 public final class Nemesis {
     private static final int MAX_OVERLOADS = 3;
@@ -41,7 +41,10 @@ public final class Nemesis {
             Fault.ROTTEN_CHECKPOINT,
             Fault.LOST_CHECKPOINT_FILE);
 
-    /** One of so many faults is followed by a trial of the {@link AvailabilityCheck}; more if the broken member still answers. */
+    /**
+     * On average, one in this many faults is followed by an {@link AvailabilityCheck}. Faults that leave the broken
+     * member answering are followed by one more often.
+     */
     private static final int FAULTS_PER_TRIAL = 10;
 
     private final Cluster<?, ?> cluster;
@@ -67,12 +70,15 @@ public final class Nemesis {
     private final long meanPauseNanos;
     private final Map<Fault, Integer> done = new EnumMap<>(Fault.class);
 
-    /** The numbers of those that were done. */
+    /** The sequence numbers of the faults that were injected. */
     private final BitSet injectedNumbers = new BitSet();
 
     private int faultsDrawn;
 
-    /** Chance of the fault at hand, so that no other one depends on it. */
+    /**
+     * The random source of the current fault. Each fault has its own, so that leaving out one does not change the
+     * others.
+     */
     private SplittableRandom faultRandom = new SplittableRandom(0);
 
     public Nemesis(
@@ -109,7 +115,7 @@ public final class Nemesis {
                 .orElse(null);
         List<Fault> chosen = new ArrayList<>();
         for (Fault fault : allowed) {
-            // Each seed has its own mixture, so that also few faults meet each other often.
+            // Each seed uses its own subset of the faults, so that the faults in the subset coincide more often.
             if ((checkpoints != null || !CheckpointFaults.ALL.contains(fault)) && random.nextInt(3) > 0) {
                 chosen.add(fault);
             }
@@ -118,12 +124,12 @@ public final class Nemesis {
         meanPauseNanos = Timing.ELECTION_NANOS / 2 + random.nextLong(3 * Timing.ELECTION_NANOS);
     }
 
-    /** What was done, and how often. */
+    /** Returns how often each fault was injected. */
     public Map<Fault, Integer> done() {
         return done;
     }
 
-    /** Which of the faults that were due were done, by their numbers. */
+    /** Returns the sequence numbers of the faults that were injected, as opposed to drawn and skipped. */
     public BitSet injectedNumbers() {
         return injectedNumbers;
     }
@@ -146,7 +152,7 @@ public final class Nemesis {
         return faultRandom.nextInt(processes.hosts());
     }
 
-    /** The leader, if there is one, as often as any of all. */
+    /** Picks the host for a fault: the leader half of the time if there is one, and otherwise a random host. */
     private int victim() {
         int leader = cluster.leader();
         return leader >= 0 && faultRandom.nextBoolean() ? leader : anyHost();
@@ -173,9 +179,12 @@ public final class Nemesis {
         timer.after(pause(random), this::injectNext);
     }
 
-    /** A cluster under faults can seldom spare a disk, so the faults that cost one are preferred when it can. */
+    /**
+     * Picks the next fault. A cluster under faults can rarely afford to lose a disk, so faults that cost a disk are
+     * preferred when it can.
+     */
     private Fault nextFault() {
-        // An upgrade completes only while all members answer, which is most likely at the beginning.
+        // An upgrade completes only while all members answer, which is most likely at the beginning of a run.
         if (faultsDrawn == 1 && faults.contains(Fault.MIXED_VERSIONS) && faultRandom.nextBoolean()) {
             return Fault.MIXED_VERSIONS;
         }
@@ -196,18 +205,21 @@ public final class Nemesis {
         }
     }
 
-    /** Tells whether a trial of the availability is under way, which nobody may help by ending the faults. */
+    /**
+     * Tells whether an {@link AvailabilityCheck} is in progress. The faults must not be ended then, because that would
+     * help it pass.
+     */
     public boolean isInTrial() {
         return timer.isHeld();
     }
 
-    /** Ends all faults. */
+    /** Stops injecting faults, and repairs the network and the hosts. Members that are down stay down. */
     public void endFaults() {
         timer.end();
         processes.endFaults();
     }
 
-    /** Undoes something after a while. */
+    /** Schedules the repair of the current fault for a random later time. */
     private void mendLater(Runnable mending) {
         timer.repairLater(faultRandom, mending);
     }
@@ -341,7 +353,8 @@ public final class Nemesis {
                 yield cluster.onMember(host, "Raft.snapshot/0", Raft::snapshot) && members.join(1);
             }
             case SECOND_CLUSTER -> {
-                // At the first member's address it may be a founder whose volume is not mounted.
+                // At the first member's address, the other cluster may be that same founder, started without its
+                // volume.
                 boolean founder = cluster.id(host) == 1 && faultRandom.nextBoolean();
                 yield done.getOrDefault(fault, 0) < MAX_MOVES
                         && otherClusters.mayStart()
@@ -395,7 +408,7 @@ public final class Nemesis {
         };
     }
 
-    /** Moves a host, and starts the founder of another cluster at its old address. */
+    /** Moves a host to a new address, and starts the founder of another cluster at the old address. */
     private void reuseAddress(int host, long founder) {
         String address = processes.address(host);
         move(host);
@@ -406,7 +419,7 @@ public final class Nemesis {
         }
     }
 
-    /** Keeps hosts from storing entries, and asks for a change of members meanwhile. */
+    /** Keeps some hosts from storing entries, and requests a membership change while they are broken. */
     private boolean changeWhileBroken(List<Integer> hosts, Runnable change) {
         List<Fault> causes = List.of(Fault.POWER, Fault.HANGING_DISK, Fault.ISOLATE);
         boolean broken = false;
@@ -419,7 +432,9 @@ public final class Nemesis {
         return broken;
     }
 
-    /** Lets a host miss several changes of members, and some commands. */
+    /**
+     * Makes a host miss several membership changes and some commands, and cuts its power in the append that catches up.
+     */
     private void tearAppend(int host, SplittableRandom faultRandom) {
         network.deafen(host);
         if (faultRandom.nextBoolean() || !members.join(1)) {

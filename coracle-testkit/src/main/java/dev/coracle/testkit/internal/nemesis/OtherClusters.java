@@ -24,12 +24,18 @@ import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.stream.IntStream;
 
-/** Runs clusters of one member at addresses that the simulated cluster has used, and checks {@link Invariant#CLUSTERS_APART}. */
+/**
+ * Starts other clusters, of one member each, at addresses that the simulated cluster used before. It checks
+ * {@link Invariant#CLUSTERS_APART}.
+ */
 public final class OtherClusters {
-    /** The id of a member that has nothing to do with the simulated cluster. */
+    /** The id of the founder of a cluster that is unrelated to the simulated one. */
     public static final long UNRELATED_ID = 1_000_000;
 
-    /** How often a supervisor looks at its member, which has that long to stop after a call. */
+    /**
+     * How often a supervisor checks its founder. A founder has this long to stop after its original cluster has
+     * contacted it.
+     */
     private static final Duration CHECK_INTERVAL = Duration.ofNanos(2 * Timing.ELECTION_NANOS);
 
     private static final int CHECKS = 8;
@@ -41,8 +47,10 @@ public final class OtherClusters {
     private boolean hasOtherKind;
 
     /**
-     * @param kind what the simulated cluster runs
-     * @param beforeReuse runs before another cluster takes an address
+     * Creates the source of other clusters, none of which runs yet.
+     *
+     * @param kind the kind of the simulated cluster
+     * @param beforeReuse runs before another cluster takes over an address
      */
     public OtherClusters(Cluster<?, ?> cluster, ClusterKind kind, Runnable beforeReuse) {
         this.cluster = cluster;
@@ -51,26 +59,38 @@ public final class OtherClusters {
         this.beforeReuse = beforeReuse;
     }
 
-    /** False while a member starts: with an empty directory it may rightly join any cluster of its name that it finds. */
+    /**
+     * Tells whether another cluster may be started now. It may not while a member is starting, because a member with an
+     * empty directory may rightly join any cluster that has its name.
+     */
     boolean mayStart() {
         return IntStream.range(0, processes.hosts()).noneMatch(cluster::isStarting);
     }
 
-    /** Starts a founder with an empty disk and the cluster's name, listed alone, under a supervisor that restarts it for a while. */
+    /**
+     * Starts a founder with an empty disk and the simulated cluster's name, as its own only member. A supervisor keeps
+     * restarting it for a while.
+     */
     void start(long id, String address) {
         beforeReuse.run();
         Host host = processes.addOutsider(address);
-        // A founder tells its first cluster from a later one by the calendar, which must not have gone back.
+        // A founder tells its original cluster from a later one by the wall clock, so this clock must be ahead.
         host.jumpClock(Duration.ofDays(1).toNanos());
         new Founder(id, host, kind).supervise(CHECKS);
     }
 
-    /** False if there has been one, since the visitors of a second one might rightly be served by the first. */
+    /**
+     * Tells whether a cluster of another kind may be started. A run has only one, because it could rightly serve the
+     * clients that are meant to be refused by a second one.
+     */
     boolean mayStartOtherKind() {
         return !hasOtherKind;
     }
 
-    /** Starts a founder of the other kind. It first tries to join the simulated cluster, and clients mix the two up. */
+    /**
+     * Starts a cluster of the other kind (store or application) at an address. Then checks that each cluster refuses
+     * the other's clients, and that a member of the other kind cannot join the simulated cluster.
+     */
     void startOtherKind(String address) {
         beforeReuse.run();
         hasOtherKind = true;
@@ -130,7 +150,7 @@ public final class OtherClusters {
             this.runs = runs;
         }
 
-        private void supervise(int looks) {
+        private void supervise(int checksLeft) {
             if (called && serves) {
                 processes.violated(
                         Invariant.CLUSTERS_APART,
@@ -138,16 +158,16 @@ public final class OtherClusters {
                                 + " serves a second cluster after its first one has called");
             }
             called |= host.isUp() && processes.network().wasCalledByPeer(host.address());
-            if (!serves || looks == 0) {
+            if (!serves || checksLeft == 0) {
                 host.kill();
                 processes.network().ended(host.address());
             }
-            if (looks > 0) {
+            if (checksLeft > 0) {
                 if (!host.isUp()) {
                     SimProcess process = processes.boot(host);
                     process.start(() -> run(process.world()));
                 }
-                processes.after(CHECK_INTERVAL, () -> supervise(looks - 1));
+                processes.after(CHECK_INTERVAL, () -> supervise(checksLeft - 1));
             }
         }
 
@@ -171,7 +191,7 @@ public final class OtherClusters {
         }
     }
 
-    /** The state machine of a cluster that has no clients of its own. */
+    /** The state machine of a cluster that has no clients. Any request that reaches it is a violation. */
     private final class UnusedMachine implements QueryableStateMachine<byte[], byte[]> {
         private final String address;
 

@@ -9,7 +9,9 @@ import dev.coracle.testkit.internal.world.Processes;
 import java.time.Duration;
 import java.util.SplittableRandom;
 
-/** Rolls out new versions of the {@link Application} and rolls single members back, while clients use the new commands. */
+/**
+ * Rolls out new versions of the {@link Application} and rolls single members back, while clients use the new commands.
+ */
 final class VersionFaults {
     private static final long ROLLOUT_NANOS = Timing.ELECTION_NANOS;
     private static final int WRITES = 12;
@@ -36,7 +38,10 @@ final class VersionFaults {
         this.timer = timer;
     }
 
-    /** Upgrades each host at a random time. The previous version comes back after the first new command, and often before. */
+    /**
+     * Publishes a new version, and upgrades each host at a random time. A member with the previous version is started
+     * after the first new command, and often also before it.
+     */
     void inject(int victim, SplittableRandom random) {
         Runnable comeBack = () -> {
             if (random.nextBoolean() && members.join(1)) {
@@ -65,7 +70,7 @@ final class VersionFaults {
         }
     }
 
-    /** Starts the previous version once. The host's next start has the newest one again. */
+    /** Restarts a host with the previous version. Its next start has the newest version again. */
     private void rollBack(int host, SplittableRandom random) {
         processes.note("host " + host + ": is rolled back");
         releases.withPreviousVersion(() -> restart(host, random));

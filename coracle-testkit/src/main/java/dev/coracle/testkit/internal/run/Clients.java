@@ -26,18 +26,18 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The clients of a workload: each does one action at a time, at any member or through a {@link RaftClient}, and records what it saw.
- * Some stop waiting before their time; what they asked for may happen all the same.
+ * The clients of a workload. Each does one action at a time, at a random member or through a {@link RaftClient}, and
+ * records the outcome in the history. Some clients give up early, although their requests may still take effect.
  */
 final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>> implements ExtraClients {
     private static final int MAX_TRIES = 6;
 
     /**
-     * How clients ask.
+     * How the clients of one run send their requests.
      *
-     * @param sessions whether commands belong to sessions, and are tried again when their fate is unknown
-     * @param leases whether some reads go by the leader's lease
-     * @param timeout how long a member may try what it is asked
+     * @param sessions whether commands belong to sessions, and are retried when their outcome is unknown
+     * @param leases whether some reads use the leader's lease
+     * @param timeout the timeout of each request
      */
     record Settings(boolean sessions, boolean leases, Duration timeout) {
         /** How long a client waits for a member that may be paused or dead. */
@@ -98,7 +98,7 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
         clients.forEach(Client::rest);
     }
 
-    /** Tells whether all that was to be asked was asked, and nobody waits. */
+    /** Tells whether the clients have begun all their actions, and none is still waiting for an answer. */
     boolean areDone() {
         return left <= 0 && clients.stream().noneMatch(client -> client.waiting);
     }
@@ -119,7 +119,7 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
         }
     }
 
-    /** Asks a member the last queries; false if one failed. */
+    /** Sends the workload's last queries to the member on a host and waits for them. Returns false if one fails. */
     boolean askLastQueries(int host) {
         for (Workload.Action<C, R, S> query : workload.lastQueries()) {
             if (cluster.member(host) == null) {
@@ -141,7 +141,7 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
         private boolean lastSucceeded;
         private @Nullable ClientSession<Numbered<C>, Numbered<R>> session;
 
-        /** The member or client that opened the session. */
+        /** The member or remote client that opened this client's session. */
         private @Nullable Proposer<?, ?> opener;
 
         private long nextSequence = 1;
@@ -215,14 +215,14 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
                                 }
                                 endOnce.accept(() -> recordFailure(operation, isCertain(failure)));
                             });
-            // The member may be paused or dead, so a client has a timeout of its own.
+            // The member may be paused or dead and never answer, so the client has a timeout of its own.
             boolean impatient = random.nextInt(20) == 0;
             processes.after(
                     impatient ? settings.timeout.dividedBy(20) : settings.patience(),
                     () -> endOnce.accept(() -> recordFailure(operation, false)));
         }
 
-        @SuppressWarnings("NullAway") // The value is null only where the type allows it.
+        @SuppressWarnings("NullAway") // The value is null only if R allows null.
         private void recordResult(int operation, Numbered<R> result) {
             lastSucceeded = true;
             history.ok(operation, result.value(), processes.time().toNanos());
@@ -236,7 +236,7 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
         }
     }
 
-    /** A command of a session, on one member after the other until one knows what became of it. */
+    /** A command in a session. It is retried on random members until one reports its outcome or the tries run out. */
     private final class SessionCommand {
         private final Client client;
         private final int operation;
@@ -252,42 +252,45 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
 
         private void tryOn(int host) {
             tries++;
-            int mine = tries;
+            int tryNumber = tries;
             Gateway<Numbered<C>, Numbered<R>> gateway = gateway(host, client.isRemote);
             var session = client.session;
-            if (session != null && mine == 1 && random.nextInt(10) == 0) {
+            if (session != null && tryNumber == 1 && random.nextInt(10) == 0) {
                 gateway.closeSession(session.id());
                 client.session = null;
-                open(gateway, mine);
+                open(gateway, tryNumber);
             } else if (session == null) {
-                open(gateway, mine);
+                open(gateway, tryNumber);
             } else {
-                propose(gateway, session, mine);
+                propose(gateway, session, tryNumber);
             }
             processes.after(settings.patience(), () -> {
-                // Whoever was asked is paused or dead.
-                if (mine == tries && client.waiting) {
+                // There was no answer in time, so the process that was asked is paused or dead.
+                if (tryNumber == tries && client.waiting) {
                     again();
                 }
             });
         }
 
-        private void open(Gateway<Numbered<C>, Numbered<R>> gateway, int mine) {
+        private void open(Gateway<Numbered<C>, Numbered<R>> gateway, int tryNumber) {
             cluster.calls()
                     .onEnd(
                             gateway.openSession(),
-                            ifLatest(mine, opened -> {
+                            ifLatest(tryNumber, opened -> {
                                 client.session = opened;
                                 client.opener = gateway.proposer();
                                 client.nextSequence = 1;
                                 again();
                             }),
-                            ifLatest(mine, failure -> again()));
+                            ifLatest(tryNumber, failure -> again()));
         }
 
         private void propose(
-                Gateway<Numbered<C>, Numbered<R>> gateway, ClientSession<Numbered<C>, Numbered<R>> session, int mine) {
-            // Read now: a paused member makes the call later, when the client may be at another command.
+                Gateway<Numbered<C>, Numbered<R>> gateway,
+                ClientSession<Numbered<C>, Numbered<R>> session,
+                int tryNumber) {
+            // Read the sequence number now: a paused member makes the call later, when the client may be at its next
+            // command.
             long sequence = client.nextSequence;
             boolean first = !sent;
             boolean own = first && gateway.proposer().equals(client.opener);
@@ -301,12 +304,12 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
                                             ? session
                                             : gateway.session(session.id(), sequence),
                                     command),
-                            ifLatest(mine, result -> {
+                            ifLatest(tryNumber, result -> {
                                 acknowledge(command, result);
                                 client.recordResult(operation, result);
                                 end();
                             }),
-                            ifLatest(mine, failure -> {
+                            ifLatest(tryNumber, failure -> {
                                 ledger.onFailed(command.number(), failure);
                                 boolean skipped = application.throwsInApply(command)
                                         && failure.kind() == RaftException.Kind.REFUSED;
@@ -320,10 +323,10 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
                             }));
         }
 
-        /** Ignores the outcome of a try that the client has given up. */
-        private <T> Consumer<T> ifLatest(int mine, Consumer<T> next) {
+        /** Wraps a callback so that it is ignored if the client has given up the try with the number {@code tryNumber}. */
+        private <T> Consumer<T> ifLatest(int tryNumber, Consumer<T> next) {
             return outcome -> {
-                if (mine == tries) {
+                if (tryNumber == tries) {
                     next.accept(outcome);
                 }
             };
@@ -335,9 +338,9 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
                 tryOn(host);
             } else if (tries < MAX_TRIES) {
                 tries++;
-                int mine = tries;
+                int tryNumber = tries;
                 processes.after(settings.timeout.dividedBy(10), () -> {
-                    if (mine == tries && client.waiting) {
+                    if (tryNumber == tries && client.waiting) {
                         again();
                     }
                 });

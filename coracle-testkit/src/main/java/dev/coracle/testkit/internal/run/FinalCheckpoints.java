@@ -14,7 +14,8 @@ import java.util.List;
 
 /**
  * Checks the checkpoints after all faults have ended: the leader must be able to take one, and no member may keep more
- * than one. Members that still run on the heap, or whose files may be damaged without their knowledge, are restarted first.
+ * than one. Members that still run on the heap, or whose files may be damaged without their knowledge, are restarted
+ * first.
  */
 final class FinalCheckpoints {
     private final Cluster<?, ?> cluster;
@@ -30,7 +31,7 @@ final class FinalCheckpoints {
     }
 
     void run() {
-        // An abandoned backup holds its checkpoint for a minute.
+        // Allow an extra minute, because an abandoned backup keeps its checkpoint for that long.
         long untilNanos =
                 processes.time().plus(Timing.RECOVERY_LIMIT).plusMinutes(1).toNanos();
         machines.setStartsOnHeap(false);

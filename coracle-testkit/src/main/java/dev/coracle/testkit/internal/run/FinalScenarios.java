@@ -27,12 +27,12 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What people do to a cluster that is well, the last thing that happens to it: they put back an older copy of a directory,
- * start a clone, lose all members but a backup or one survivor, or let a member leave at the wrong moment. Nothing that was
- * acknowledged may be lost by any of it, as the last queries show.
+ * Ends a run with one drastic action on the recovered cluster: putting back an older copy of a directory, starting a
+ * clone, rebuilding the cluster from a backup or from one survivor, or letting a member leave while others are down.
+ * The last queries then show that no acknowledged command was lost.
  */
 final class FinalScenarios {
-    /** So that all members have connected, and remember whom they let in. */
+    /** Long enough for all members to connect to each other, and to record which directories they have admitted. */
     private static final Duration SETTLING_TIME = Duration.ofSeconds(3);
 
     private static final Duration STEP = Duration.ofMillis(200);
@@ -64,7 +64,7 @@ final class FinalScenarios {
         int chosen = members.get(random.nextInt(members.size()));
         int action = random.nextInt(6);
         if (members.size() == 1) {
-            // Nobody else could tell it from a copy.
+            // Skip the actions with copies: a single member has no peer that could tell it from its copy.
             action = 3 + action % 3;
         }
         int sound = withIntactDisk(chosen, members);
@@ -83,10 +83,11 @@ final class FinalScenarios {
     }
 
     /**
-     * Replaces the cluster by one of a single member, from a backup or from a survivor that is behind.
+     * Replaces the cluster by a new one with a single member, which starts from a backup or from a survivor that is
+     * behind.
      *
-     * @param meanwhile lets time pass, in which the old cluster does what the new one will not know
-     * @return the host of the new member, which is starting
+     * @param meanwhile lets time pass, during which the old cluster commits writes that the new one will lack
+     * @return the host of the new member, which is still starting
      */
     int replaceByOlderState(Runnable meanwhile) {
         List<Integer> members = members();
@@ -118,7 +119,10 @@ final class FinalScenarios {
         return members;
     }
 
-    /** A member may run on with a rotten file, but its directory is then refused as damaged, whatever else is wrong. */
+    /**
+     * Returns {@code chosen}, or another member if its disk is damaged. A damaged directory would be refused for the
+     * damage, and not for the reason that is being tested.
+     */
     private int withIntactDisk(int chosen, List<Integer> members) {
         return operator.hasIntactDisk(chosen)
                 ? chosen
@@ -135,7 +139,7 @@ final class FinalScenarios {
         }
     }
 
-    /** Until all is well, with an operator who starts what is down. */
+    /** Lets the operator repair the cluster until it is healthy, and fails if that takes too long. */
     private void recover() {
         Duration end = processes.time().plus(Timing.RECOVERY_LIMIT);
         do {
@@ -146,7 +150,7 @@ final class FinalScenarios {
         } while (!processes.runUntil(operator::isHealthy, STEP));
     }
 
-    /** The disk as it is between two runs. */
+    /** Closes a member, copies its disk, and restarts the member. Returns the copy. */
     private SimDisk copyOfStopped(int host) {
         cluster.close(host);
         until(Invariant.RECOVERY, () -> !processes.isUp(host), "a member does not end");
@@ -189,7 +193,7 @@ final class FinalScenarios {
         }
     }
 
-    /** Returns the new host that has the backup. */
+    /** Takes a backup, crashes all hosts, and restores the backup on a new host. Returns the number of that host. */
     private int restoreBackup(int host, Runnable meanwhile) throws IOException, StartException, StorageException {
         Raft<?, ?, ?> member = Objects.requireNonNull(cluster.member(host));
         ByteArrayOutputStream backup = new ByteArrayOutputStream();
@@ -209,7 +213,8 @@ final class FinalScenarios {
     private int recoverFromSurvivor(int survivor) throws IOException, StartException, StorageException {
         Raft<?, ?, ?> running = cluster.member(survivor);
         if (running != null && !cluster.skips().isEmpty()) {
-            // With a snapshot, the new cluster needs no setting for the skipped entries.
+            // Take a snapshot, so that the new cluster does not replay the skipped entries and needs no setting to skip
+            // them.
             running.snapshot().join();
         }
         loseAll(cluster.id(survivor));
@@ -222,7 +227,7 @@ final class FinalScenarios {
         return survivor;
     }
 
-    /** Cuts all power. The members are not started any more. */
+    /** Cuts the power of all hosts, after telling the checker that the data of member {@code copied} will be reused. */
     private void loseAll(long copied) {
         cluster.raftChecker().onCopy(copied);
         for (int host = 0; host < processes.hosts(); host++) {
@@ -230,7 +235,10 @@ final class FinalScenarios {
         }
     }
 
-    /** Starts the first member of a new cluster. Others join it, give up, and leave, and it leads whatever they do. */
+    /**
+     * Starts the founder of a new cluster, and checks that it keeps leading when one joiner crashes and another joins
+     * and leaves.
+     */
     private void exerciseNewCluster(int first) {
         BooleanSupplier leads = () -> cluster.leader() == first;
         cluster.startFounder(first, List.of());
@@ -267,7 +275,9 @@ final class FinalScenarios {
                 .toList();
     }
 
-    /** As many voters are down as may be, and another one wants to leave. */
+    /**
+     * Crashes as many voters as the cluster tolerates, asks another member to leave, and checks that a leader remains.
+     */
     private void leaveWhileOthersAreDown(int leaving) {
         List<Member> voters = voters();
         int down = 0;

@@ -25,17 +25,21 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends one request whose application code hangs or throws on every member that runs it, and checks {@link
- * Invariant#HARM_STAYS_LOCAL}. The cluster is whole, since a client that loses touch with a member may rightly ask the next.
+ * Sends one request whose application code hangs or throws on every member that runs it, and checks
+ * {@link Invariant#HARM_STAYS_LOCAL}. This needs a healthy cluster, because a client that loses contact with a member
+ * may rightly send the request to the next one.
  */
 final class HarmfulRequest<C, R extends @Nullable Object> {
-    /** Long enough for a client to give up on two members, and to reach a third. */
+    /** The timeout of the harmful request: long enough for a client to give up on two members and reach a third. */
     private static final Duration TIMEOUT = Duration.ofMillis(2_500);
 
-    /** Lets the members that have just started or caught up settle down. */
+    /** The wait before the request, so that members that have just started or caught up are stable. */
     private static final Duration SETTLING = Duration.ofNanos(3 * Timing.ELECTION_NANOS);
 
-    /** The numbers of the calls that make a member pin its state: for a backup, a verification and its trial. */
+    /**
+     * The kinds of the internal calls that make a member pin its state: for a backup, a verification, and a
+     * verification's trial.
+     */
     private static final List<Integer> PINNING_CALLS = List.of(17, 40, 41);
 
     private final Cluster<Numbered<C>, Numbered<R>> cluster;
@@ -45,7 +49,7 @@ final class HarmfulRequest<C, R extends @Nullable Object> {
     private final AvailabilityCheck.Writer writer;
     private final SplittableRandom random;
 
-    /** The addresses of the members that hang, once for each call. */
+    /** The addresses of the members that hang, with one element for each call that hangs. */
     private final List<String> hung = new ArrayList<>();
 
     private boolean written;
@@ -64,7 +68,10 @@ final class HarmfulRequest<C, R extends @Nullable Object> {
         this.random = random;
     }
 
-    /** The members go on afterwards. One that stops instead is reported by the cluster. */
+    /**
+     * Sends the request, checks its effects, and releases the members that hang. If a member stops instead, the cluster
+     * reports it.
+     */
     void run() {
         processes.run(SETTLING);
         int leader = cluster.leader();
@@ -82,7 +89,7 @@ final class HarmfulRequest<C, R extends @Nullable Object> {
             boolean hangs = random.nextInt(3) > 0;
             members.forEach(member -> member.allowHarm(() -> {
                 if (PINNING_CALLS.stream().noneMatch(member::wasCalled)) {
-                    // A snapshot that was due.
+                    // This is a regular snapshot, which the harmful request did not cause.
                     return;
                 }
                 if (!hangs) {
@@ -92,7 +99,7 @@ final class HarmfulRequest<C, R extends @Nullable Object> {
             }));
             pin();
             if (random.nextBoolean()) {
-                // An operator tries again.
+                // Simulate an operator who repeats the request.
                 pin();
             }
         }
@@ -119,7 +126,7 @@ final class HarmfulRequest<C, R extends @Nullable Object> {
         processes.runUntil(() -> !hung.isEmpty(), TIMEOUT);
         CompletableFuture<?> behind = client.query(application.emptyQuery(host -> {}), TIMEOUT);
         if (random.nextBoolean()) {
-            // Leadership also moves before the member has noticed that it hangs.
+            // Also test a change of leader before the member has noticed that it hangs.
             long term = Objects.requireNonNull(cluster.node(leader)).view().term();
             cluster.onMember(leader, "Raft.stepDown/1", raft -> raft.stepDown(term));
         }

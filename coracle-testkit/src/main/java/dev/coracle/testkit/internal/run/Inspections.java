@@ -31,18 +31,21 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Makes the calls that look at a cluster or save its state, at random times, and checks the promise of each. */
+/** At random times, makes the API calls that inspect a cluster or save its state, and checks the result of each. */
 final class Inspections<C, R extends @Nullable Object> {
     private static final long MEAN_PAUSE_NANOS = 2 * Timing.ELECTION_NANOS;
     private static final Duration REQUEST = Timing.REQUEST_TIMEOUT;
 
-    /** The time to find the members, and for the slowest to report. */
-    private static final Duration REPORTS = REQUEST.plusSeconds(5);
+    /** The time limit for collecting reports: enough to find the members, and for the slowest member to answer. */
+    private static final Duration REPORT_TIMEOUT = REQUEST.plusSeconds(5);
 
-    /** These calls take as long as the state is large. They must end once the faults have ended. */
-    private static final Duration LARGE_STATE = Duration.ofHours(1);
+    /**
+     * The time limit for calls whose duration depends on the size of the state. They only have to end after the faults
+     * have ended.
+     */
+    private static final Duration SAVE_TIMEOUT = Duration.ofHours(1);
 
-    /** After three election timeouts without a leader, a snapshot covers only what its member knows. */
+    /** After this long without a leader, a member may take a snapshot that covers only the entries that it knows. */
     private static final long WITHOUT_LEADER_NANOS = 3 * Timing.ELECTION_NANOS;
 
     private final Cluster<Numbered<C>, Numbered<R>> cluster;
@@ -82,7 +85,10 @@ final class Inspections<C, R extends @Nullable Object> {
         over = true;
     }
 
-    /** Writes by way of the member on a host, if there is one; {@code done} gets the entry's index. */
+    /**
+     * Sends an empty write through the member on a host, if one runs. On success, {@code done} gets the index of its
+     * entry.
+     */
     void write(int host, LongConsumer done) {
         var raft = cluster.member(host);
         if (raft == null) {
@@ -115,11 +121,12 @@ final class Inspections<C, R extends @Nullable Object> {
         switch (random.nextInt(11)) {
             case 0 -> check(calls.block(process, "Raft.status/0", REQUEST, raft::status), this::checkStatus);
             case 1 -> check(calls.make(process, "Raft.statusAsync/0", REQUEST, raft::statusAsync), this::checkStatus);
-            case 2 -> check(calls.make(process, "Raft.reports/0", REPORTS, raft::reports), this::checkReports);
-            case 3 -> check(remotely("ClusterClient.status/0", REPORTS, console.get()::status), this::checkReports);
+            case 2 -> check(calls.make(process, "Raft.reports/0", REPORT_TIMEOUT, raft::reports), this::checkReports);
+            case 3 ->
+                check(remotely("ClusterClient.status/0", REPORT_TIMEOUT, console.get()::status), this::checkReports);
             case 4 ->
                 check(
-                        remotely("ClusterClient.members/0", REPORTS, console.get()::members),
+                        remotely("ClusterClient.members/0", REPORT_TIMEOUT, console.get()::members),
                         members -> members.forEach(this::checkMember));
             case 5 -> check(calls.make(process, "Raft.awaitLeader/0", REQUEST, raft::awaitLeader), this::checkMember);
             case 6 -> write(host, index -> readAt(random.nextInt(processes.hosts()), index));
@@ -127,7 +134,7 @@ final class Inspections<C, R extends @Nullable Object> {
             case 8 -> save(host);
             case 9 -> verify(process, raft);
             default -> {
-                // Two operators who do not know of each other.
+                // Simulate two operators who save the state at nearly the same time.
                 save(host);
                 processes.after(
                         Duration.ofNanos(random.nextLong(Timing.TICK.toNanos())),
@@ -169,24 +176,25 @@ final class Inspections<C, R extends @Nullable Object> {
         Member member = Member.voter(raft.id(), raft.raftAddress());
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         long acknowledged = ledger.acknowledgedIndex();
-        // A first member takes calls before the others have confirmed its id and its node runs.
+        // The node may be null: an initial member accepts calls before the others have confirmed its id.
         var node = cluster.node(host);
         long applied = node == null ? 0 : node.view().applied();
         Clock clock = processes.host(host).clock();
         long leaderlessNanos = clock.nanoTime() + WITHOUT_LEADER_NANOS;
-        // A member that restarts during a client's call may have forgotten the last commits.
+        // A member that restarts during a remote call may have forgotten the last commits, so nothing is expected of it
+        // then.
         LongSupplier known = () -> process.hasEnded() ? 0 : applied;
         int way = random.nextInt(4);
         CompletableFuture<Long> covered = switch (way) {
             case 0 -> calls.make(process, "Raft.snapshot/0", REQUEST, raft::snapshot);
-            case 1 -> remotely("ClusterClient.snapshot/1", LARGE_STATE, () -> client.snapshot(member));
+            case 1 -> remotely("ClusterClient.snapshot/1", SAVE_TIMEOUT, () -> client.snapshot(member));
             case 2 ->
-                calls.block(process, "Raft.backup/1", LARGE_STATE, () -> {
+                calls.block(process, "Raft.backup/1", SAVE_TIMEOUT, () -> {
                     raft.backup(out);
                     return Application.lastIndexIn(out.toByteArray());
                 });
             default ->
-                calls.block(console.process(), "ClusterClient.backup/1", LARGE_STATE, () -> {
+                calls.block(console.process(), "ClusterClient.backup/1", SAVE_TIMEOUT, () -> {
                     client.backup(out);
                     return Application.lastIndexIn(out.toByteArray());
                 });
@@ -277,7 +285,7 @@ final class Inspections<C, R extends @Nullable Object> {
         return console.track(calls.make(console.process(), name, timeout, call));
     }
 
-    /** During faults each of these calls may fail; a success must keep its promise. */
+    /** Checks the result of a call if it succeeds. Failures are ignored, because any call may fail during faults. */
     private <T extends @Nullable Object> void check(CompletableFuture<T> call, Consumer<T> promise) {
         calls.onEnd(call, promise, failure -> {});
     }

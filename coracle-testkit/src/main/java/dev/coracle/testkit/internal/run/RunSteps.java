@@ -25,23 +25,26 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** What every {@link SeedRun} does with its cluster: founding it, waiting for its recovery, and the last checks. */
+/**
+ * The steps that all kinds of {@link SeedRun} share: starting the cluster, waiting for its recovery, and the final
+ * checks.
+ */
 final class RunSteps {
-    /** How often the operator looks at a cluster that recovers. */
+    /** How often the operator checks and repairs a cluster that is recovering. */
     static final Duration STEP = Duration.ofMillis(200);
 
     private final Cluster<?, ?> cluster;
     private final Processes processes;
     private final Operator operator;
 
-    /** Adds so many hosts, and starts their members. */
+    /** Adds {@code count} hosts, and starts a member on each. */
     RunSteps(Cluster<?, ?> cluster, int count, SplittableRandom random) {
         this.cluster = cluster;
         this.processes = cluster.processes();
         for (int i = 0; i < count; i++) {
             processes.host(processes.addHost()).setUsualSnapshotTime(Timing.ELECTION_NANOS / 2);
         }
-        // The members are listed, or one founds the cluster and the others join it.
+        // Either all members are listed from the start, or one founds the cluster and the others join it.
         int listed = random.nextInt(3) == 0 ? 1 : count;
         operator = new Operator(cluster, listed);
         for (int i = 0; i < count; i++) {
@@ -56,7 +59,7 @@ final class RunSteps {
         return operator;
     }
 
-    /** The client of the operator's command line. */
+    /** Returns a {@link ClusterClient} in a new process, like the one that an operator's command line uses. */
     RemoteClient<ClusterClient> openConsole() {
         return new RemoteClient<>(
                 processes.bootClient(),
@@ -67,7 +70,9 @@ final class RunSteps {
                 (process, client) -> cluster.calls().run(process, "ClusterClient.close/0", client::close));
     }
 
-    /** Until all is well, with an operator who starts what is down. */
+    /**
+     * Lets the operator repair the cluster until it is healthy, and fails if it is not healthy by {@code untilNanos}.
+     */
     void recover(long untilNanos) {
         do {
             if (processes.time().toNanos() >= untilNanos) {
@@ -80,7 +85,7 @@ final class RunSteps {
         } while (!processes.runUntil(operator::isHealthy, STEP));
     }
 
-    /** Lets time pass until all calls have ended. */
+    /** Lets time pass until all tracked calls have ended, and fails if some are still pending at {@code untilNanos}. */
     void awaitCalls(long untilNanos) {
         while (!cluster.calls().pending().isEmpty()) {
             require(

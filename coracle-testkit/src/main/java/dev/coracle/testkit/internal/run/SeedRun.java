@@ -2,7 +2,6 @@ package dev.coracle.testkit.internal.run;
 
 import dev.coracle.testkit.Fault;
 import dev.coracle.testkit.SeedReport;
-import dev.coracle.testkit.Simulation;
 import dev.coracle.testkit.Violation;
 import dev.coracle.testkit.internal.base.Plan;
 import java.util.BitSet;
@@ -10,12 +9,12 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The world of one seed of a {@link Simulation}. It runs once. */
+/** The run of one seed of a {@code Simulation}. An instance can be run only once. */
 public interface SeedRun extends AutoCloseable {
     /**
-     * What decides about a world besides its seed.
+     * The settings that determine a run, apart from its seed.
      *
-     * @param hosts how many there are at first; 0 for as many as the seed wants
+     * @param hosts the initial number of hosts, or 0 to let the seed choose
      */
     record Options(
             Set<Fault> faults,
@@ -23,21 +22,21 @@ public interface SeedRun extends AutoCloseable {
             Plan plan,
             @Nullable Consumer<String> diary) {}
 
-    /** Makes the world of a seed. */
+    /** Creates the run of a seed. */
     interface Factory {
         SeedRun open(long seed, Options options);
     }
 
-    /** Runs to the end, or throws a {@link Violation}. */
+    /** Runs the seed to its end, and throws a {@link Violation} if an invariant is broken. */
     SeedReport run();
 
-    /** The numbers of the faults that were done. */
+    /** Returns the sequence numbers of the faults that were injected. */
     BitSet injectedNumbers();
 
-    /** How many operations have numbers. */
+    /** Returns how many operations the run has numbered. A {@link Plan} can select among these. */
     int operations();
 
-    /** The names of the public calls that were made while the faults lasted. */
+    /** Returns the names of the API methods that were called during the faults. */
     Set<String> callsDuringFaults();
 
     @Override

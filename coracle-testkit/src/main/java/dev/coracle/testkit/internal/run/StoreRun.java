@@ -40,23 +40,31 @@ import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
 /**
- * The world of a seed in which {@link Users} use a store. After the faults, everything that they have left behind must
- * disappear. Some clusters are then replaced by an older state, once or twice, while the users go on.
+ * The run of a seed in which {@link Users} use a store. After the faults, all keys that dead holders or abandoned calls
+ * left behind must disappear. In some runs, the cluster is then replaced once or twice by an older state while the
+ * users go on.
  */
 public final class StoreRun implements SeedRun {
-    /** Covers the elections since a cluster began, each of which counts as a millisecond. */
+    /**
+     * How far a new cluster's wall clock must be ahead of the old cluster's beginning for clients to see it as newer. A
+     * term begins at the time in milliseconds, and each election adds one, so the margin covers the old cluster's
+     * elections.
+     */
     private static final long CALENDAR_MARGIN_MILLIS = 1_000;
 
     private static final Duration FAULTY_TIME = Duration.ofSeconds(3);
 
-    /** From about as long as an election takes to longer than most faults last. */
+    /**
+     * The lease TTLs from which a seed chooses. The shortest is about an election long, and the longest outlasts most
+     * faults.
+     */
     private static final List<Duration> TTLS =
             List.of(Duration.ofMillis(250), Duration.ofMillis(400), Duration.ofMillis(800));
 
-    /** What the leader may need beyond the TTLs to end a lease: its timer's tick, and a commit. */
+    /** The extra time that the leader may need to end an expired lease: one tick of its timer, and one commit. */
     private static final Duration EXPIRY_SLACK = Duration.ofMillis(300);
 
-    /** A store's members run no code of an application. */
+    /** The faults that do not apply to a store, because its members run no application code. */
     private static final Set<Fault> APPLICATION_FAULTS =
             EnumSet.of(Fault.APPLICATION_THROWS, Fault.THROWING_COMMAND, Fault.MIXED_VERSIONS);
 
@@ -75,7 +83,10 @@ public final class StoreRun implements SeedRun {
     private Set<String> callsDuringFaults = Set.of();
     private int operations;
 
-    /** The latest time at which a cluster was founded or restored, by the calendar of its first host. */
+    /**
+     * The latest wall-clock time at which a cluster of this run was founded or restored, by the clock of its first
+     * host.
+     */
     private long beginningMillis;
 
     public StoreRun(long seed, Options options) {
@@ -87,7 +98,7 @@ public final class StoreRun implements SeedRun {
         int snapshotEntries = 30 + random.nextInt(200);
         int heartbeatTicks = 2 + random.nextInt(2);
         int catchUpEntries = random.nextInt(50);
-        // In these worlds clocks jump, and users delete the keys of each other's holds.
+        // In a quarter of the runs, clocks jump and users delete the keys of each other's holds.
         boolean breaksLeases = random.nextInt(4) == 0;
         processes = new Processes(random.nextLong());
         StoreCluster stores = new StoreCluster(
@@ -162,9 +173,9 @@ public final class StoreRun implements SeedRun {
         while (processes.time().compareTo(end) < 0 || nemesis.isInTrial()) {
             storeProcesses.replaceConnected(operator.members());
             processes.run(Duration.ofNanos(random.nextLong(ttl.toNanos())));
-            SplittableRandom chance = random.split();
+            SplittableRandom stepRandom = random.split();
             if (isPlanned() && !nemesis.isInTrial()) {
-                holderFaults.inject(chance);
+                holderFaults.inject(stepRandom);
             }
         }
         callsDuringFaults = cluster.calls().made();
@@ -175,12 +186,16 @@ public final class StoreRun implements SeedRun {
         return plan.hasOperation(operations++);
     }
 
-    /** Stops the users and kills one more holder. The cluster must recover, and nothing may be left over. */
+    /**
+     * Stops the users and kills one more holder. Then checks that the cluster recovers, and that no key or call is left
+     * over.
+     */
     private void settle() {
         users.finish();
         steps.recover(processes.time().plus(Timing.RECOVERY_LIMIT).toNanos());
         if (nemesis.done().containsKey(Fault.EMPTY_DISK)) {
-            // An emptied first member whose list has changed belongs to another cluster, to which these may be bound.
+            // An initial member that restarts with an empty disk and a changed list of members forms another cluster.
+            // Processes that ours has never answered may be bound to that one.
             storeProcesses.killUnanswered();
         }
         storeProcesses.connected().stream().limit(1).forEach(storeProcesses::kill);
@@ -194,7 +209,10 @@ public final class StoreRun implements SeedRun {
         steps.compareStates();
     }
 
-    /** A lease lasts a TTL, and a new leader waits as long. The time counts anew if the leader or a member changes. */
+    /**
+     * Checks that the keys of dead holders are gone within two TTLs: one for the lease, and one that a new leader
+     * waits. The time starts again if the leader changed or the cluster was not healthy.
+     */
     private void requireDeadHoldersGone() {
         Duration limit = ttl.multipliedBy(2).plus(EXPIRY_SLACK);
         List<String> keys = users.keysOfDeadHolders();
@@ -229,7 +247,10 @@ public final class StoreRun implements SeedRun {
         }
     }
 
-    /** Ends the processes that will never hear of the cluster again, such as a member that was removed without its knowledge. */
+    /**
+     * Kills the processes that will never hear from the cluster again, such as a member that does not know of its
+     * removal.
+     */
     private void killNonMembers() {
         for (int host = 0; host < processes.hosts(); host++) {
             if (cluster.member(host) != null && !operator.isMember(host)) {
@@ -239,7 +260,10 @@ public final class StoreRun implements SeedRun {
         storeProcesses.replaceConnected(operator.members());
     }
 
-    /** Loses the cluster with its last writes. The old holders go on for a while beside those of the new cluster. */
+    /**
+     * Replaces the cluster by an older state, which loses the last writes. The old holders keep running beside those of
+     * the new cluster.
+     */
     private void loseCluster() {
         int first = new FinalScenarios(cluster, operator, random.split()).replaceByOlderState(() -> {
             users.resume();
@@ -254,7 +278,7 @@ public final class StoreRun implements SeedRun {
                 "the new store does not start");
         processes.run(ttl);
         if (calendarMillis < beginningMillis + CALENDAR_MARGIN_MILLIS) {
-            // To its clients, the new cluster looks older than theirs.
+            // The new cluster looks older than the one that the connected processes know, so they would refuse it.
             storeProcesses.connected().forEach(storeProcesses::kill);
         }
         beginningMillis = Math.max(beginningMillis, calendarMillis);
@@ -262,7 +286,10 @@ public final class StoreRun implements SeedRun {
         processes.run(ttl.multipliedBy(2));
     }
 
-    /** A write for the trials of {@link AvailabilityCheck}. It reports an index that was committed before, since it learns none. */
+    /**
+     * Sends a write for an {@link AvailabilityCheck}. A store does not reveal the write's index, so {@code done} gets
+     * the commit index from before the write.
+     */
     private void write(int host, LongConsumer done) {
         NodeView leader = operator.leader();
         long committed = leader == null ? 0 : leader.commit();
@@ -291,7 +318,7 @@ public final class StoreRun implements SeedRun {
 
     private final class MemberClients implements ExtraClients {
         @Override
-        public void ask(int host, int times, SplittableRandom chance) {
+        public void ask(int host, int times, SplittableRandom stepRandom) {
             storeProcesses.onMember(host, member -> users.writeMany(member, times));
         }
 

@@ -33,14 +33,17 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The world of a seed in which {@link Clients} use the state machine of a {@link Workload}. */
+/** The run of a seed in which {@link Clients} use the state machine of a {@link Workload}. */
 public final class WorkloadRun<C, R extends @Nullable Object, S extends StateMachine<C, R>> implements SeedRun {
-    private static final Duration LONGEST = Duration.ofMinutes(10);
+    private static final Duration MAX_RUN_TIME = Duration.ofMinutes(10);
     private static final int ACTIONS = 500;
     private static final int ACTIONS_ON_DISK = 150;
     private static final int MAX_COMMAND_BYTES = 4_096 + Numbered.HEAD_BYTES;
 
-    /** How long clients let members try: shorter than many faults last, longer than most, longer than all. */
+    /**
+     * The request timeouts from which a seed chooses. The shortest expires during many faults, and the longest outlasts
+     * all.
+     */
     private static final List<Duration> TIMEOUTS =
             List.of(Duration.ofMillis(300), Duration.ofSeconds(1), Duration.ofSeconds(1), Duration.ofSeconds(4));
 
@@ -57,7 +60,10 @@ public final class WorkloadRun<C, R extends @Nullable Object, S extends StateMac
     private final @Nullable HarmfulRequest<C, R> harmfulRequest;
     private final Set<String> callsDuringFaults = new TreeSet<>();
 
-    /** With {@code onDisk}, the workload's machines run within {@link DiskMachines}, and take snapshots more often. */
+    /**
+     * Sets up the cluster, clients and faults of a seed. With {@code onDisk}, the state machines keep their state on
+     * the simulated disks, and take snapshots more often.
+     */
     public WorkloadRun(Workload<C, R, S> workload, long seed, Options options, boolean onDisk) {
         Plan plan = options.plan();
         Consumer<String> diary = options.diary();
@@ -103,7 +109,7 @@ public final class WorkloadRun<C, R extends @Nullable Object, S extends StateMac
         }
         steps = new RunSteps(cluster, count, random);
         operator = steps.operator();
-        SplittableRandom troubles = random.split();
+        SplittableRandom faultRandom = random.split();
         var remote = remoteClient(application, releases);
         RemoteClient<ClusterClient> console = steps.openConsole();
         clients =
@@ -115,7 +121,7 @@ public final class WorkloadRun<C, R extends @Nullable Object, S extends StateMac
         });
         nemesis = new Nemesis(
                 cluster,
-                troubles,
+                faultRandom,
                 operator,
                 options.faults(),
                 plan,
@@ -157,7 +163,7 @@ public final class WorkloadRun<C, R extends @Nullable Object, S extends StateMac
         nemesis.begin();
         RunSteps.require(
                 Invariant.EVERY_REQUEST_ENDS,
-                processes.runUntil(() -> clients.areDone() && !nemesis.isInTrial(), LONGEST),
+                processes.runUntil(() -> clients.areDone() && !nemesis.isInTrial(), MAX_RUN_TIME),
                 "the clients are not done");
         callsDuringFaults.addAll(cluster.calls().made());
         inspections.end();
@@ -185,7 +191,9 @@ public final class WorkloadRun<C, R extends @Nullable Object, S extends StateMac
         new FinalScenarios(cluster, operator, new SplittableRandom(~seed)).run();
         while (!canBeReadEverywhere()) {
             RunSteps.require(
-                    Invariant.RECOVERY, processes.time().compareTo(LONGEST) < 0, "the last queries are not answered");
+                    Invariant.RECOVERY,
+                    processes.time().compareTo(MAX_RUN_TIME) < 0,
+                    "the last queries are not answered");
             processes.run(RunSteps.STEP);
         }
         Model<?, Object, R> model = workload.model();
@@ -197,7 +205,7 @@ public final class WorkloadRun<C, R extends @Nullable Object, S extends StateMac
 
     private boolean canBeReadEverywhere() {
         for (int host = 0; host < processes.hosts(); host++) {
-            // Who was removed, and has not heard of it, is no member.
+            // A member that was removed may still run without knowing it, and need not answer.
             if (operator.isMember(host) && !clients.askLastQueries(host)) {
                 return false;
             }

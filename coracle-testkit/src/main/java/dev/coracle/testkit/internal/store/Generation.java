@@ -5,16 +5,19 @@ import dev.coracle.testkit.history.Counter;
 import dev.coracle.testkit.history.History;
 
 /**
- * The runName of one cluster, until it is replaced by an older state. That loses writes, so each generation has a map and a counter of
- * its own. The locks stay the same.
+ * The lifetime of one cluster, until it is replaced by an older state. A replacement loses writes, so each generation
+ * uses its own map and counter. All generations use the same locks.
  */
 final class Generation {
     final History<Counter.Input, Long> counterHistory = new History<>();
 
-    /** The name of the map, and of the counter. */
+    /** The name of this generation's map and of its counter. */
     final String name;
 
-    /** Whether the cluster is lost. A call that has begun in this generation may then be answered by the next cluster. */
+    /**
+     * Whether this generation's cluster was replaced. A call that began in this generation may then be answered by the
+     * next cluster.
+     */
     boolean isOver;
 
     Generation(int number) {

@@ -16,12 +16,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** All holds whose keys exist, and a resource for each lock that refuses tokens lower than it has seen. */
+/**
+ * Tracks all holds of locks whose keys exist, and checks that they exclude each other. For each lock it simulates a
+ * resource that refuses a fencing token lower than one that it has seen.
+ */
 final class Holds {
     /**
-     * A hold that a call has returned.
+     * A hold that a user has acquired.
      *
-     * @param floor the highest token that the resource had seen when the call began
+     * @param floor the highest token that the lock's resource had seen when the user began to acquire the hold
      */
     record AcquiredHold(User user, String lock, Hold hold, long floor) {
         ByteString key() {
@@ -38,28 +41,34 @@ final class Holds {
         }
     }
 
-    /** A lease's last command, and when it was first seen to be applied. */
+    /** The log index of a lease's latest grant or renewal, and the time at which it was first seen to be applied. */
     private record Renewal(long index, long appliedNanos) {}
 
-    /** The earliest end of a lease, by the renewal at an index. */
+    /** The earliest time at which a lease may end, given its renewal at a log index. */
     private record End(long index, long nanos) {}
 
     private final UserContext context;
 
-    /** Whether clocks keep their rates, and nobody deletes another's key. */
+    /**
+     * Whether holds must exclude each other. False in runs in which clocks jump and users delete the keys of other
+     * users' holds.
+     */
     private final boolean exclusive;
 
     private final Map<ByteString, AcquiredHold> byKey = new LinkedHashMap<>();
 
-    /** The hold whose write each resource has accepted last. */
+    /** For each lock, the hold whose write its resource accepted last. */
     private final Map<String, AcquiredHold> lastWriters = new HashMap<>();
 
-    /** The keys that were put in the present cluster. Holds from before a restore are promised nothing but tokens. */
+    /**
+     * The keys that were put in the current cluster. For holds from before a restore, only the order of tokens is
+     * checked.
+     */
     private final Set<ByteString> ownKeys = new HashSet<>();
 
     private final Map<Long, Renewal> renewals = new HashMap<>();
 
-    /** When each lease that was renewed may end at the earliest. */
+    /** By lease id, the earliest time at which each renewed lease may end. */
     private final Map<Long, End> earliestEnds = new HashMap<>();
 
     private long highestToken;
@@ -70,7 +79,7 @@ final class Holds {
         this.exclusive = exclusive;
     }
 
-    /** The highest token that the resource of a lock has seen. */
+    /** Returns the highest token that a lock's resource has seen, or 0 if it has seen none. */
     long floor(String lock) {
         AcquiredHold last = lastWriters.get(lock);
         return last == null ? 0 : last.hold.token();
@@ -99,7 +108,10 @@ final class Holds {
         return exclusive && ownKeys.contains(held.key());
     }
 
-    /** Writes to the resource, whether or not the hold is still valid. Only a hold that was overtaken may be refused. */
+    /**
+     * Writes to the lock's resource with a hold's token, even if the hold is no longer valid. The resource may refuse
+     * the write only if a later hold has overtaken this one.
+     */
     void write(AcquiredHold held) {
         AcquiredHold last = lastWriters.get(held.lock);
         if (last == null || last.equals(held) || held.hold.token() > last.hold.token()) {
@@ -117,7 +129,10 @@ final class Holds {
         ownKeys.add(key);
     }
 
-    /** A key is gone, so the next waiter may have the lock at any moment. */
+    /**
+     * Checks that a hold is no longer valid when its key is deleted, because the next waiter may then get the lock at
+     * once.
+     */
     void onDeleted(ByteString key) {
         AcquiredHold held = byKey.remove(key);
         if (held != null && isExclusive(held) && held.isValid()) {
@@ -125,7 +140,7 @@ final class Holds {
         }
     }
 
-    /** A hold must be invalid as soon as a member could end its lease, whether or not one does. */
+    /** Checks that each hold is invalid as soon as a member could end its lease, even if no member has done so yet. */
     void checkLeases(State state, Duration ttl) {
         for (AcquiredHold held : byKey.values()) {
             KeyValue entry = isExclusive(held) ? state.keys().get(held.key()) : null;
@@ -140,13 +155,16 @@ final class Holds {
         }
     }
 
-    /** The cluster must not end a lease before its TTL has passed since a renewal, whether or not a hold rests on it. */
+    /**
+     * Checks that the cluster does not end a lease before its TTL has passed since the last renewal, even if no hold
+     * uses the lease.
+     */
     void checkExpiry(Request command, State state) {
         Map<Long, LeaseState> leases = state.leases();
         if (command instanceof Request.Renew renew && leases.containsKey(renew.id())) {
             LeaseState lease = state.lease(renew.id());
             long endNanos = context.nowNanos() + Users.Rules.shortestNanos(Duration.ofMillis(lease.ttlMillis()));
-            // A recovered cluster applies the old renewals again.
+            // Keep the renewal with the highest index, because a recovered cluster applies old renewals again.
             earliestEnds.merge(
                     renew.id(), new End(lease.stamp(), endNanos), (old, next) -> next.index > old.index ? next : old);
         } else if (command instanceof Request.Age age && exclusive) {
@@ -162,13 +180,16 @@ final class Holds {
         }
     }
 
-    /** A new cluster begins. Its tokens are higher only if its calendar, in microseconds, is ahead of the old ones. */
+    /**
+     * Records that a new cluster begins. Its tokens need to be higher only if its wall clock, in microseconds, is ahead
+     * of all earlier tokens.
+     */
     void onNewCluster(long calendarMillis) {
         ownKeys.clear();
         calendarWentBack |= calendarMillis * 1000 <= highestToken;
     }
 
-    /** The keys that still exist of processes that have ended. */
+    /** Returns the keys that still exist for holds whose processes have ended. */
     List<String> keysOfDead(Keyspace keys) {
         return byKey.values().stream()
                 .filter(held -> held.user.process.hasEnded() && keys.get(held.key()) != null)

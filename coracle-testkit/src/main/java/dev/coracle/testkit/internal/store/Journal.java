@@ -18,22 +18,23 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
- * Every revision of a store, noted when the first member applies it and never compacted. A position counts the entries here.
- * A cluster that replaces the one before goes on in the same journal.
+ * A record of every revision of a store, against which reads and watches are checked. A revision is added when the
+ * first member applies it, and is never compacted. A <em>position</em> is an index into this record. A cluster that
+ * replaces an earlier one continues the same journal.
  */
 final class Journal {
-    /** A revision, with the keys after it. The first one of a cluster has no events. */
+    /** A revision, its events, and all keys after it. The first entry of each cluster has no events. */
     record Entry(long revision, Keyspace keys, List<Event> events) {}
 
     private final List<Entry> entries = new ArrayList<>();
 
-    /** The ids of all clusters so far, and the 0 of a store that has not begun. */
+    /** The ids of all clusters so far, and 0, which is the id in a store that is not initialized yet. */
     private final Set<Long> clusters = new HashSet<>(Set.of(0L));
 
     private long clusterId = -1;
     private int clusterStart;
 
-    /** Notes the revisions that are new in a member's state, and passes their events on. */
+    /** Adds the revisions of a member's state that the journal lacks, and passes their events to {@code onEvent}. */
     void extend(State state, Consumer<Event> onEvent) {
         if (clusters.add(state.clusterId())) {
             clusterId = state.clusterId();
@@ -50,17 +51,22 @@ final class Journal {
         }
     }
 
-    /** How many clusters have begun. */
+    /** Returns the number of clusters that the journal has seen. */
     int clusters() {
         return clusters.size() - 1;
     }
 
-    /** One of the last positions of the newest cluster. */
+    /**
+     * Returns the position {@code back} entries before the newest, but not one before the beginning of the current
+     * cluster.
+     */
     int recent(int back) {
         return Math.max(clusterStart, newest() - back);
     }
 
-    /** The last position. It is committed, so no read that begins now may see an earlier one. */
+    /**
+     * Returns the newest position. Its revision is committed, so a read that begins now must not see an earlier one.
+     */
     int newest() {
         return entries.size() - 1;
     }
@@ -73,12 +79,15 @@ final class Journal {
         return at(newest()).keys;
     }
 
-    /** The positions from one on at which the keys meet a condition. */
+    /** Returns the positions, starting at {@code from}, at which the store's keys meet a condition. */
     IntStream where(int from, Predicate<Keyspace> condition) {
         return IntStream.rangeClosed(from, newest()).filter(position -> condition.test(at(position).keys));
     }
 
-    /** The first position after one that has events in a span, or at which a new cluster begins; -1 if there is none. */
+    /**
+     * Returns the first position after {@code after} that changes a key in the span or begins a new cluster; -1 if
+     * there is none.
+     */
     int nextChange(int after, Span span) {
         return IntStream.rangeClosed(after + 1, newest())
                 .filter(position -> at(position).events.isEmpty()
@@ -87,7 +96,7 @@ final class Journal {
                 .orElse(-1);
     }
 
-    /** The events of a span, as a watch reports them. */
+    /** Returns the events at a position that concern keys in the span, in the form in which a watch reports them. */
     List<Event> eventsAt(int position, Span span) {
         return at(position).events.stream()
                 .filter(event -> span.contains(event.entry().key()))
@@ -95,7 +104,7 @@ final class Journal {
                 .toList();
     }
 
-    /** The texts in a span, by the rest of their keys behind its prefix. */
+    /** Returns the entries under a prefix as a map of strings, with the prefix removed from their keys. */
     static Map<String, String> content(Keyspace keys, Span prefix) {
         Map<String, String> content = new HashMap<>();
         keys.ascending(prefix)
@@ -108,7 +117,7 @@ final class Journal {
         return entry.key().substring(prefix.key().size()).toStringUtf8();
     }
 
-    /** The key that holds a lock or leads an election. */
+    /** Returns the oldest key in the queue of a lock or an election. That key belongs to the holder or leader. */
     static Optional<KeyValue> first(Keyspace keys, Span queue) {
         return keys.ascending(queue).stream().min(Comparator.comparingLong(KeyValue::createRevision));
     }

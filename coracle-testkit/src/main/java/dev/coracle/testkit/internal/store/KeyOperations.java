@@ -16,20 +16,26 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 
-/** What users do with leases, entries that expire, and the store as a whole. */
+/**
+ * The users' operations on leases, on entries that expire, and on the store as a whole, with the checks of their
+ * results.
+ */
 final class KeyOperations {
     private static final String EXPIRING = "expiring";
 
-    /** The keys that have a TTL or a lease of their own. */
+    /** The range of the keys that users put with a TTL or with a lease of their own. */
     static final Span EXPIRING_SPAN = Span.prefix("map:" + EXPIRING + "/");
 
-    /** About 100 events: the store soon compacts by itself, but the {@link Journal} still finds all revisions of one command. */
+    /**
+     * The smallest history limit that users set, about 100 events. The store then compacts often, but keeps a command's
+     * revisions long enough for the {@link Journal} to read them.
+     */
     private static final long MIN_HISTORY_BYTES = 65_536;
 
     private final UserContext context;
     private final Users.Rules rules;
 
-    /** The time before which each key must not expire. */
+    /** For each expiring key, the earliest time at which it may expire. */
     private final Map<ByteString, Long> earliestNanos = new HashMap<>();
 
     private int names;

@@ -20,9 +20,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
-/** What users do with locks and elections. */
+/** The users' operations on locks and elections, with the checks of their results. */
 final class LockOperations {
-    /** The names of all locks and elections begin with this. */
+    /** The prefix of the names of all locks and elections. */
     static final String PREFIX = "lock-";
 
     static final String ELECTION = PREFIX + "election";
@@ -30,8 +30,8 @@ final class LockOperations {
 
     private static final List<String> LOCKS = List.of(PREFIX + "a", PREFIX + "b");
 
-    /** How long a bounded attempt waits for the cluster's first answer, however short its timeout is. */
-    private static final Duration FIRST_ANSWER = Duration.ofSeconds(2);
+    /** How long an attempt with a timeout may wait for the cluster's first answer, however short that timeout is. */
+    private static final Duration FIRST_ANSWER_LIMIT = Duration.ofSeconds(2);
 
     private static final Duration SHORT_WORK = Duration.ofMillis(20);
 
@@ -40,7 +40,7 @@ final class LockOperations {
     private final Users.Rules rules;
     private final BooleanSupplier finishing;
 
-    /** The hold that each process keeps. */
+    /** For each process, the hold that it never releases, so that its lease stays alive. */
     private final Map<UserProcess, Holds.AcquiredHold> kept = new HashMap<>();
 
     private int values;
@@ -69,7 +69,7 @@ final class LockOperations {
         return all;
     }
 
-    // ---- getting a hold
+    // ---- acquiring holds
 
     private void acquire(User user, SplittableRandom random) throws InterruptedException {
         String name = anyLock(random);
@@ -89,7 +89,7 @@ final class LockOperations {
                 random,
                 () -> user.call(
                         "FencedLock.tryAcquire/1",
-                        FIRST_ANSWER,
+                        FIRST_ANSWER_LIMIT,
                         () -> lockOf(user, name).tryAcquire(timeout)));
     }
 
@@ -127,10 +127,15 @@ final class LockOperations {
                 () -> random.nextBoolean()
                         ? Optional.of(user.call("Election.campaign/1", User.UNLIMITED, () -> election.campaign(value)))
                         : user.call(
-                                "Election.tryCampaign/2", FIRST_ANSWER, () -> election.tryCampaign(value, timeout)));
+                                "Election.tryCampaign/2",
+                                FIRST_ANSWER_LIMIT,
+                                () -> election.tryCampaign(value, timeout)));
     }
 
-    /** Takes a lock of the process's own and keeps it. Its lease then lives on, with any key that is forgotten on it. */
+    /**
+     * Acquires a lock that no other process uses, and never releases it. This keeps the process's lease alive, so that
+     * a key which is wrongly left on that lease does not expire and is noticed.
+     */
     private void keep(User user, SplittableRandom random) throws InterruptedException {
         Holds.AcquiredHold old = kept.get(user.process);
         if (old == null || !old.isValid()) {
@@ -140,13 +145,13 @@ final class LockOperations {
                             name,
                             () -> user.call(
                                     "FencedLock.tryAcquire/1",
-                                    FIRST_ANSWER,
+                                    FIRST_ANSWER_LIMIT,
                                     () -> lockOf(user, name).tryAcquire(Duration.ZERO)))
                     .ifPresent(held -> kept.put(user.process, held));
         }
     }
 
-    /** Uses the methods of {@code Lock}, and enters twice. */
+    /** Acquires a lock through the methods of {@code java.util.concurrent.locks.Lock}, and enters it a second time. */
     private void lock(User user, SplittableRandom random) throws InterruptedException {
         String name = anyLock(random);
         FencedLock lock = lockOf(user, name);
@@ -175,9 +180,12 @@ final class LockOperations {
     private boolean enter(User user, FencedLock lock, SplittableRandom random) throws InterruptedException {
         long timeoutNanos = anyTimeout(random).toNanos();
         return switch (random.nextInt(4)) {
-            case 0 -> user.call("FencedLock.tryLock/0", FIRST_ANSWER, lock::tryLock);
+            case 0 -> user.call("FencedLock.tryLock/0", FIRST_ANSWER_LIMIT, lock::tryLock);
             case 1 ->
-                user.call("FencedLock.tryLock/2", FIRST_ANSWER, () -> lock.tryLock(timeoutNanos, TimeUnit.NANOSECONDS));
+                user.call(
+                        "FencedLock.tryLock/2",
+                        FIRST_ANSWER_LIMIT,
+                        () -> lock.tryLock(timeoutNanos, TimeUnit.NANOSECONDS));
             case 2 ->
                 user.call("FencedLock.lock/0", User.UNLIMITED, () -> {
                     lock.lock();
@@ -198,7 +206,7 @@ final class LockOperations {
             work(held, random);
             if (!hold.isValid()) {
                 user.call("Hold.lost/0", rules.ttl(), () -> {
-                    // Only the interrupt ends this.
+                    // Block until the store interrupts this task, which it must do because the hold is lost.
                     user.process.await(new CompletableFuture<>());
                     return true;
                 });
@@ -228,7 +236,7 @@ final class LockOperations {
         return held;
     }
 
-    // ---- using it
+    // ---- using and releasing holds
 
     private void use(User user, String name, SplittableRandom random, User.Call<Optional<Hold>> attempt)
             throws InterruptedException {
@@ -242,7 +250,10 @@ final class LockOperations {
         }
     }
 
-    /** Writes to the resource and to the store, as a thread does that has paused after it found its hold valid. */
+    /**
+     * Checks a hold's validity, sleeps, and then writes to the lock's resource and perhaps the store. This simulates a
+     * thread that is paused between its check and its write.
+     */
     private void work(Holds.AcquiredHold held, SplittableRandom random) throws InterruptedException {
         User user = held.user();
         boolean wasValid = user.local("Hold.isValid/0", held.hold().isValid());
@@ -296,7 +307,7 @@ final class LockOperations {
         require(!held.isValid(), held + " is valid after " + call);
     }
 
-    // ---- from outside
+    // ---- operations on other users' holds
 
     private void askLeader(User user, SplittableRandom random) throws InterruptedException {
         Journal journal = user.journal;
@@ -311,7 +322,7 @@ final class LockOperations {
         }
     }
 
-    /** Takes a lock from its holder, as an operator may. */
+    /** Takes a lock away from its holder, as an operator might: it deletes the holder's key or revokes its lease. */
     private void evict(User user, SplittableRandom random) throws InterruptedException {
         Optional<KeyValue> holder = Journal.first(user.journal.keys(), Span.prefix(anyLock(random) + "/"));
         if (holder.isPresent() && random.nextBoolean()) {

@@ -3,9 +3,15 @@ package dev.coracle.testkit.internal.store;
 import dev.coracle.store.StoreMap;
 import dev.coracle.testkit.history.Model;
 
-/** What a {@link StoreMap} does with one key. The empty text stands for no value. */
+/**
+ * The model of a {@link StoreMap} for the linearizability checker, key by key. The empty string stands for an absent
+ * value.
+ */
 public final class MapModel implements Model<String, MapModel.Input, String> {
-    /** The methods of a map. {@code putIfAbsent} is a replacement of no value, and {@code compute} appends. */
+    /**
+     * The kinds of operations on a map. {@code putIfAbsent} is a REPLACE of an absent value, and {@code compute} is an
+     * APPEND.
+     */
     enum Kind {
         GET,
         PUT,
@@ -14,7 +20,7 @@ public final class MapModel implements Model<String, MapModel.Input, String> {
         REMOVE
     }
 
-    /** A call. */
+    /** An operation on one key of the map. Only a REPLACE uses {@code expected}. */
     record Input(Kind kind, String key, String expected, String value) {}
 
     @Override

@@ -15,11 +15,14 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Predicate;
 
-/** What users do with the map and the counter, and the histories of it. */
+/** The users' operations on the map and the counter. They are recorded in histories for the linearizability checker. */
 final class MapOperations {
     private static final int KEYS = 3;
 
-    /** These may begin a read and a write just before the request timeout. */
+    /**
+     * The calls that retry internally. They may begin another read and write just before the request timeout, so they
+     * get more time.
+     */
     private static final Set<String> RETRYING = Set.of("StoreMap.replace/3", "StoreMap.compute/2");
 
     private final UserContext context;
@@ -99,7 +102,10 @@ final class MapOperations {
         }
     }
 
-    /** These reads concern all keys at once, so they are compared with the journal. */
+    /**
+     * Reads the map's size or whole content. Such a read spans all keys, so it is checked against the journal instead
+     * of the model.
+     */
     private void readWhole(User user, SplittableRandom random) throws InterruptedException {
         StoreMap<String> map = mapOf(user, user.generation.name);
         Span span = user.generation.mapSpan();

@@ -7,17 +7,20 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
-/** One thread of an application during one operation. It makes calls that block, each of which must end in its time. */
+/**
+ * One application thread during one operation on the store. Its methods make blocking calls, and check that each ends
+ * in time.
+ */
 final class User {
-    /** The limit of a call that may wait as long as the faults last. */
+    /** The time limit for a call that may block for as long as the faults last. */
     static final Duration UNLIMITED = Duration.ofDays(1);
 
-    /** What a user does between two rests. */
+    /** One random operation of a user, which may consist of several calls of the store. */
     interface Operation {
         void run(User user, SplittableRandom random) throws InterruptedException;
     }
 
-    /** A call that blocks. */
+    /** A blocking call of the store. */
     interface Call<T> {
         T make() throws InterruptedException;
     }
@@ -26,7 +29,7 @@ final class User {
     final Store store;
     final Journal journal;
 
-    /** The generation in which the operation has begun. */
+    /** The generation of the cluster in which this user's operation began. */
     final Generation generation;
 
     private final Duration requestTimeout;
@@ -49,19 +52,25 @@ final class User {
         }
     }
 
-    /** Makes a call that the cluster must answer, within the request timeout. */
+    /** Makes a call that needs an answer from the cluster, and checks that it ends within the request timeout. */
     <T> T request(String name, Call<T> call) throws InterruptedException {
         return request(name, 1, call);
     }
 
-    /** The same for a call that may take several timeouts. */
+    /**
+     * Makes a call that needs an answer from the cluster, and checks that it ends within {@code timeouts} request
+     * timeouts.
+     */
     <T> T request(String name, int timeouts, Call<T> call) throws InterruptedException {
         T result = call(name, requestTimeout.multipliedBy(timeouts), call);
         process.onAnswer();
         return result;
     }
 
-    /** The same for a call of {@link Keys}. Throws what its future fails with. */
+    /**
+     * Waits for the future of a call of {@link Keys}, which must end within the request timeout. Rethrows the future's
+     * failure.
+     */
     <T> T join(String name, CompletableFuture<T> future) throws InterruptedException {
         return request(name, () -> {
             process.await(future);
@@ -73,7 +82,7 @@ final class User {
         });
     }
 
-    /** Notes a call that has returned at once, and passes its result on. */
+    /** Records the name of a call that has returned without contacting the cluster, and returns that call's result. */
     <T> T local(String name, T result) {
         process.note(name);
         return result;
@@ -83,7 +92,7 @@ final class User {
         return local("Store.keys/0", store.keys());
     }
 
-    /** Sleeps for a random time up to a limit. */
+    /** Sleeps for a random simulated time of up to {@code longest}. */
     void rest(Duration longest, SplittableRandom random) throws InterruptedException {
         CompletableFuture<Boolean> over = new CompletableFuture<>();
         process.after(Duration.ofNanos(random.nextLong(longest.toNanos())), () -> over.complete(true));

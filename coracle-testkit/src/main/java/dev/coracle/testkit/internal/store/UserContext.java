@@ -2,17 +2,20 @@ package dev.coracle.testkit.internal.store;
 
 import dev.coracle.testkit.Invariant;
 
-/** The simulation, as the users of a store and their checks see it. */
+/** The services of the simulation that the users of a store and their checks need. */
 public interface UserContext {
-    /** The true time, which no process knows. */
+    /** Returns the true simulated time, which is free of the drift and the jumps of the hosts' clocks. */
     long nowNanos();
 
-    /** Numbers the next operation, and tells whether this run includes it. */
+    /** Gives the next operation a number, and tells whether the plan of this run includes that number. */
     boolean admitsOperation();
 
-    /** Adds a line to the diary. */
+    /** Adds a line to the simulation's diary. */
     void note(String text);
 
-    /** Ends the run after the present step. It does not throw, since futures and watches would swallow that. */
+    /**
+     * Records a violation, which ends the run after the current event. It does not throw, because futures and watches
+     * would swallow the exception.
+     */
     void violated(Invariant invariant, String text);
 }

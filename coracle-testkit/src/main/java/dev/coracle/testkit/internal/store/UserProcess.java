@@ -4,32 +4,41 @@ import dev.coracle.store.Store;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
-/** A simulated process that has a store. All that it plans waits while it is paused, and ends with it. */
+/**
+ * A simulated process that has opened a store. Its threads and scheduled actions wait while it is paused, and end when
+ * it ends.
+ */
 public interface UserProcess {
-    /** The process's member, or its connection. */
+    /** Returns the process's store, which is either a member or a connection to the members. */
     Store store();
 
-    /** Whether the process is dead. */
+    /** Tells whether the process has ended. */
     boolean hasEnded();
 
-    /** Whether the store is being closed, or its member has stopped. */
+    /** Tells whether the store is being closed, or its member has stopped. */
     boolean isClosed();
 
-    /** Runs code on a new thread. */
+    /** Runs code on a new simulated thread of this process. */
     void start(Runnable code);
 
-    /** Plans something that does not block. */
+    /** Schedules an action in this process. The action must not block. */
     void after(Duration delay, Runnable action);
 
-    /** Blocks one of the process's threads until a future is done. */
+    /** Blocks the calling thread, which must belong to this process, until a future is done. */
     void await(CompletableFuture<?> future) throws InterruptedException;
 
-    /** Notes that the cluster has answered this process. */
+    /** Records that the cluster has answered this process. */
     void onAnswer();
 
-    /** Notes a public call that returns at once, by its class, method and number of parameters: {@code Hold.token/0}. */
+    /**
+     * Records that an API method without a deadline was called. The name has the form {@code Hold.token/0}: class,
+     * method and number of parameters.
+     */
     void note(String call);
 
-    /** Notes a public call that must end within a time. Pauses of the process do not count. */
+    /**
+     * Records an API call, and checks that its {@code outcome} completes within {@code limit}. Pauses of the process do
+     * not count.
+     */
     void expectEnd(String call, Duration limit, CompletableFuture<?> outcome);
 }

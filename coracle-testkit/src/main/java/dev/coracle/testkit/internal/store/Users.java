@@ -20,16 +20,23 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** The threads that use a simulated store, two in each process. Each rests, does a random operation, and rests again. */
+/**
+ * The threads that use a simulated store, two in each process. Each thread alternates between sleeping and a random
+ * operation.
+ */
 public final class Users {
     /**
-     * What the users of one world go by.
+     * The settings that all users of one run share.
      *
-     * @param ttl that of the processes' leases
-     * @param breaksLeases whether the assumptions of leases are broken: clocks jump, and users delete the keys of holds
+     * @param ttl the TTL of the processes' leases
+     * @param breaksLeases whether the run breaks the assumptions of leases: clocks jump, and users delete the keys of
+     *     holds
      */
     public record Rules(Duration ttl, Duration requestTimeout, boolean breaksLeases) {
-        /** How soon a time has passed for a member whose clock is fast by a tenth. */
+        /**
+         * Returns the true time in which {@code time} passes on the fastest clock of a member, which is fast by a
+         * tenth.
+         */
         static long shortestNanos(Duration time) {
             return time.toNanos() / 11 * 10;
         }
@@ -38,7 +45,7 @@ public final class Users {
     private static final int THREADS = 2;
     private static final Duration LONGEST_REST = Duration.ofMillis(150);
 
-    /** The refusals that valid requests can meet here. */
+    /** The refusals that a valid request can get in this simulation. Any other refusal is a violation. */
     private static final Set<StoreException.Kind> REFUSALS =
             Set.of(StoreException.Kind.COMPACTED, StoreException.Kind.LEASE_NOT_FOUND, StoreException.Kind.FULL);
 
@@ -56,7 +63,7 @@ public final class Users {
 
     private boolean active;
 
-    /** Users without a process yet. */
+    /** Creates the users of one run. They have no processes until {@link #add} is called. */
     public Users(UserContext context, SplittableRandom random, Rules rules) {
         this.context = context;
         this.random = random;
@@ -75,9 +82,9 @@ public final class Users {
         return generations.get(generations.size() - 1);
     }
 
-    // ---- the threads
+    // ---- the users' threads
 
-    /** A process has opened its store. */
+    /** Adds a process that has opened its store, and starts its threads if the users are active. */
     public void add(UserProcess process) {
         processes.add(process);
         if (active) {
@@ -85,14 +92,14 @@ public final class Users {
         }
     }
 
-    /** Starts the threads of all processes, now and whenever one is added. */
+    /** Starts the threads of all current processes, and of every process that is added later. */
     public void resume() {
         active = true;
         processes.removeIf(UserProcess::hasEnded);
         processes.forEach(this::startThreads);
     }
 
-    /** Lets each thread end after its present operation. */
+    /** Makes each thread end after its current operation. */
     public void finish() {
         active = false;
     }
@@ -102,9 +109,9 @@ public final class Users {
             start(process, (user, own) -> {
                 while (active) {
                     user.rest(LONGEST_REST, own);
-                    SplittableRandom chance = own.split();
+                    SplittableRandom stepRandom = own.split();
                     if (active && hasBegun() && context.admitsOperation()) {
-                        attempt(operations.get(chance.nextInt(operations.size())), userOf(process), chance);
+                        attempt(operations.get(stepRandom.nextInt(operations.size())), userOf(process), stepRandom);
                     }
                 }
             });
@@ -120,9 +127,9 @@ public final class Users {
         return new User(process, journal, generation(), rules.requestTimeout);
     }
 
-    private void attempt(User.Operation operation, User user, SplittableRandom chance) {
+    private void attempt(User.Operation operation, User user, SplittableRandom stepRandom) {
         try {
-            operation.run(user, chance);
+            operation.run(user, stepRandom);
             if (Thread.interrupted()) {
                 throw new InterruptedException();
             }
@@ -132,7 +139,7 @@ public final class Users {
         } catch (RaftException e) {
             context.note(user + " is told " + e.kind() + ", " + e.certainty() + ": " + e.getMessage());
         } catch (StoreException e) {
-            // A restored cluster whose calendar has gone back has not reached the revisions of the lost one.
+            // A restored cluster whose wall clock has gone back has not yet reached the revisions of the lost cluster.
             boolean wentBack = user.generation.isOver && e.kind() == StoreException.Kind.FUTURE_REVISION;
             if (!REFUSALS.contains(e.kind()) && !wentBack) {
                 context.violated(Invariant.STORE_CONTRACT, user + " is refused: " + e.getMessage());
@@ -140,9 +147,11 @@ public final class Users {
         }
     }
 
-    // ---- what the faults ask for
+    // ---- requests that faults send
 
-    /** Makes a write that changes nothing, and so succeeds in a full store too. */
+    /**
+     * Sends a write that changes nothing, and therefore also succeeds in a full store. {@code done} runs on success.
+     */
     public void writeNothing(UserProcess process, Runnable done) {
         send(
                 process,
@@ -153,7 +162,7 @@ public final class Users {
                         .thenRun(done));
     }
 
-    /** Makes so many writes at once. */
+    /** Sends {@code times} writes at once from a process. */
     public void writeMany(UserProcess process, int times) {
         for (int i = 0; i < times; i++) {
             Op.Put put = Op.put("crowd", Integer.toString(i));
@@ -165,14 +174,14 @@ public final class Users {
         process.after(Duration.ZERO, () -> process.expectEnd(name, rules.requestTimeout, call.get()));
     }
 
-    /** Reads the counter on a thread of its own. */
+    /** Reads the counter on a new thread of a process. */
     public void readCounter(UserProcess process) {
         start(process, (user, own) -> maps.readCounter(user));
     }
 
-    // ---- what the members do
+    // ---- events in the members
 
-    /** The first member has applied a command. */
+    /** Updates the journal and checks the leases. Called for each command when the first member has applied it. */
     public void onApplied(Request command, State state) {
         journal.extend(state, event -> {
             if (event.isDeletion()) {
@@ -186,26 +195,29 @@ public final class Users {
         holds.checkExpiry(command, state);
     }
 
-    /** The cluster is lost, and a new one is starting on a host whose calendar shows this time. */
+    /**
+     * Records that the cluster is lost, and that a new one starts on a host whose wall clock shows
+     * {@code calendarMillis}.
+     */
     public void onNewCluster(long calendarMillis) {
         generation().isOver = true;
         generations.add(new Generation(generations.size()));
         holds.onNewCluster(calendarMillis);
     }
 
-    /** Whether the newest cluster's store serves. */
+    /** Tells whether the store of the newest cluster is initialized and serves requests. */
     public boolean hasBegun() {
         return journal.clusters() == generations.size();
     }
 
-    // ---- what is left over
+    // ---- results for the final checks
 
-    /** The keys of holds whose processes have ended. */
+    /** Returns the keys that still exist for holds whose processes have ended. */
     public List<String> keysOfDeadHolders() {
         return holds.keysOfDead(journal.keys());
     }
 
-    /** The keys of locks that belong to no valid hold. */
+    /** Returns the keys of locks that belong to no valid hold. */
     public List<String> abandonedKeys() {
         return keysIn(Span.prefix(LockOperations.PREFIX))
                 .filter(key -> !holds.isHeld(key))
@@ -213,7 +225,7 @@ public final class Users {
                 .toList();
     }
 
-    /** The keys that have yet to expire. */
+    /** Returns the keys with a TTL or a lease of their own that have not expired yet. */
     public List<String> expiringKeys() {
         return keysIn(KeyOperations.EXPIRING_SPAN).map(ByteString::toStringUtf8).toList();
     }
@@ -222,22 +234,22 @@ public final class Users {
         return journal.keys().ascending(span).stream().map(KeyValue::key);
     }
 
-    /** The open watches that have not heard of the last change. */
+    /** Describes the open watches that have not yet reported the latest change. */
     public List<String> laggingWatches() {
         return watches.lagging();
     }
 
-    /** The calls of the maps of all generations. */
+    /** Returns the history of the operations on the maps of all generations. */
     public History<MapModel.Input, String> mapHistory() {
         return maps.history();
     }
 
-    /** The calls of each generation's counter. */
+    /** Returns one history of the operations on the counter for each generation. */
     public List<History<Counter.Input, Long>> counterHistories() {
         return generations.stream().map(generation -> generation.counterHistory).toList();
     }
 
-    /** The histories of maps and counters together. */
+    /** Returns the histories of the maps and of the counters in one list. */
     public List<History<?, ?>> histories() {
         List<History<?, ?>> all = new ArrayList<>(counterHistories());
         all.add(mapHistory());

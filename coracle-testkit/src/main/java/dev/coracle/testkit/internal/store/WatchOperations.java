@@ -17,7 +17,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletionException;
 import java.util.stream.IntStream;
 
-/** Opens and closes watches, and compares what their listeners hear with the {@link Journal}. */
+/** Opens and closes watches, and compares the events that their listeners receive with the {@link Journal}. */
 final class WatchOperations {
     private static final int MAX_WATCHES_PER_PROCESS = 2;
 
@@ -78,7 +78,7 @@ final class WatchOperations {
         });
     }
 
-    /** The open watches that have not heard of the last change. */
+    /** Describes the open watches that have not yet reported the latest change. */
     List<String> lagging() {
         return open.keySet().stream()
                 .filter(observer -> !observer.user.process.hasEnded() && !observer.isCurrent())
@@ -143,7 +143,10 @@ final class WatchOperations {
         }
     }
 
-    /** A map's listener is told no revisions, so this keeps every position that fits what it has heard. */
+    /**
+     * Checks the listener of a map. The listener is told no revisions, so this class keeps every position in the
+     * journal that fits the events so far.
+     */
     private final class MapObserver extends Observer implements StoreMap.Listener<String> {
         private List<Integer> positions;
         private boolean loaded;
@@ -200,7 +203,10 @@ final class WatchOperations {
         }
     }
 
-    /** An election's listener misses leaders without notice when it falls behind the history, so only the order is checked. */
+    /**
+     * Checks the listener of an election. A listener that falls behind the store's history may skip leaders, so only
+     * the order of the leaders is checked.
+     */
     private final class LeaderObserver extends Observer {
         private int position;
         private boolean loaded;

@@ -10,7 +10,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A machine of the simulated world: an address, a clock, a disk that outlives its processes, and the one that runs. */
+/**
+ * A simulated machine. It has an address, a clock, a disk that outlives its processes, and at most one running process.
+ */
 public final class Host {
     private static final long DISK_NANOS = 100_000;
 
@@ -23,7 +25,7 @@ public final class Host {
     private @Nullable SimProcess process;
     private boolean powerIsOff;
 
-    /** How long a write to the disk takes at most; most are much faster. */
+    /** The maximum extra delay of an occasional slow write to the disk; 0 while the disk is not slow. */
     private long slowDiskNanos;
 
     private long diskHangsUntilNanos;
@@ -32,10 +34,13 @@ public final class Host {
     private boolean nextCommandThrows;
     private int failingCheckpoints;
 
-    /** The file whose last write the next power cut tears; null if that keeps a random choice of the unsynced writes. */
+    /**
+     * The file whose last write the next power cut tears. If null, a power cut keeps a random part of the unsynced
+     * writes.
+     */
     private @Nullable Path torn;
 
-    /** How long a turn of some agents takes at most. */
+    /** The maximum delay before each turn of the agent that applies commands; 0 while the state machine is not slow. */
     private long slowMachineNanos;
 
     private long slowSnapshotNanos;
@@ -53,7 +58,7 @@ public final class Host {
         return address;
     }
 
-    /** Gives it another address. Whatever runs on it must have ended. */
+    /** Gives this host a new address. Its process must have ended. */
     void move(String newAddress) {
         address = newAddress;
     }
@@ -70,12 +75,12 @@ public final class Host {
         return reception;
     }
 
-    /** Puts in a new, empty disk. */
+    /** Replaces this host's disk by a new, empty one. */
     public void replaceDisk() {
         replaceDisk(new SimDisk());
     }
 
-    /** Puts in another disk. */
+    /** Replaces this host's disk by {@code other}. */
     public void replaceDisk(SimDisk other) {
         disk = other;
     }
@@ -90,10 +95,11 @@ public final class Host {
     }
 
     /**
-     * A process begins.
+     * Starts a process on this host, which must have none.
      *
-     * @param afterTurn hears of each thing that the process has done
-     * @param passTime lets time pass until something holds that the test waits for
+     * @param afterTurn is called after each step of the process
+     * @param passTime runs the simulation until a condition holds; used when the test's own thread waits for the
+     *     process
      */
     public SimProcess boot(
             SimulatedNetwork network, Consumer<SimProcess> afterTurn, Consumer<BooleanSupplier> passTime) {
@@ -106,7 +112,7 @@ public final class Host {
         return started;
     }
 
-    /** The process ends, and what was not synced is lost as chance wants it. */
+    /** Cuts the power: the process ends, and a random part of the unsynced writes is lost. */
     void crash() {
         endProcess();
         if (torn != null) {
@@ -118,7 +124,10 @@ public final class Host {
         torn = null;
     }
 
-    /** The most unsynced changes that may survive while a file still loses something. Writes end in zeros that change nothing. */
+    /**
+     * Returns the largest number of unsynced changes that can survive a power cut while {@code file} still loses data.
+     * It compares contents, because the last changes may only write zeros over zeros.
+     */
     private int longestIncompletePrefix(Path file) {
         int kept = disk.unsynced();
         byte[] whole = afterPowerCut(file, kept);
@@ -134,7 +143,7 @@ public final class Host {
         return copy.durableBytes(file, 0, Integer.MAX_VALUE);
     }
 
-    /** The process ends; the machine goes on. */
+    /** Kills the process. The host keeps running, so unsynced writes survive. */
     public void kill() {
         endProcess();
         disk.kill();
@@ -148,7 +157,7 @@ public final class Host {
         }
     }
 
-    /** Takes the power at one of the next operations on the disk. */
+    /** Cuts the power at a later disk operation, after {@code operation} more have succeeded. */
     public void losePowerAt(int operation) {
         int[] left = {operation};
         disk.setFault((kind, path) -> {
@@ -159,7 +168,7 @@ public final class Host {
         });
     }
 
-    /** Cuts the power in the next append to the log, whose last sector does not reach the disk. */
+    /** Cuts the power during the next append to the log, so that the last sector of that append is lost. */
     public void tearNextAppend() {
         disk.setFault((kind, path) -> {
             if (kind == SimDisk.Operation.SYNC && path.toString().endsWith(".wal")) {
@@ -172,39 +181,42 @@ public final class Host {
         });
     }
 
-    /** Tells whether a process of this host still has an effect on the world. */
+    /**
+     * Tells whether the host has power. After a cut in the middle of a step, the process runs to the end of that step
+     * but must have no more effects.
+     */
     boolean hasPower() {
         return !powerIsOff;
     }
 
-    /** Looks whether the process has outlived its machine. */
-    void afterTurn(SimProcess turned) {
-        if (powerIsOff && turned == process) {
+    /** Completes a power cut that happened during the step that {@code stepped} has just taken, by crashing the host. */
+    void afterTurn(SimProcess stepped) {
+        if (powerIsOff && stepped == process) {
             crash();
         }
     }
 
-    /** Lets the disk be slow now and then: up to so long for a write. 0 ends it. */
+    /** Delays occasional writes to the disk by up to {@code nanos}. A value of 0 ends the delays. */
     public void setSlowDisk(long nanos) {
         slowDiskNanos = nanos;
     }
 
-    /** Lets applying be slow: up to so long for a turn. 0 ends it. */
+    /** Delays each turn of the agent that applies commands by up to {@code nanos}. A value of 0 ends the delays. */
     public void setSlowMachine(long nanos) {
         slowMachineNanos = nanos;
     }
 
-    /** Lets writing snapshots be slow: up to so long for a turn. 0 ends it. */
+    /** Delays each turn of the agent that writes snapshots by up to {@code nanos}. A value of 0 ends the delays. */
     public void setSlowSnapshots(long nanos) {
         slowSnapshotNanos = nanos;
     }
 
-    /** Sets how long writing a snapshot takes at most without any fault. */
+    /** Sets the maximum delay of the agent that writes snapshots when there is no fault. */
     public void setUsualSnapshotTime(long nanos) {
         usualSnapshotNanos = nanos;
     }
 
-    /** How long an agent takes besides. */
+    /** Returns a random delay for the next turn of the named agent, which simulates a slow disk or state machine. */
     long delayNanos(String agent) {
         long most = agent.equals("apply")
                 ? slowMachineNanos
@@ -212,7 +224,7 @@ public final class Host {
         return agent.equals("storage") ? diskDelayNanos() : most == 0 ? 0 : random.nextLong(most);
     }
 
-    /** Tells whether an agent is stuck, and gets no turn. */
+    /** Tells whether the named agent gets no turns at present, because the disk or the state machine hangs. */
     boolean isStuck(String agent) {
         long now = events.nowNanos();
         return (now < diskHangsUntilNanos && agent.equals("storage"))
@@ -223,7 +235,7 @@ public final class Host {
         return applicationThrows;
     }
 
-    /** Makes the next command that is sent by way of this host throw in every state machine. */
+    /** Makes the next command that a client sends through this host throw in the state machine of every member. */
     public void makeNextCommandThrow() {
         nextCommandThrows = true;
     }
@@ -234,7 +246,7 @@ public final class Host {
         return spoiled;
     }
 
-    /** Makes so many of the next checkpoints on this host throw. */
+    /** Makes the next {@code count} checkpoints on this host throw. */
     public void failCheckpoints(int count) {
         failingCheckpoints = count;
     }
@@ -247,17 +259,17 @@ public final class Host {
         applicationThrows = value;
     }
 
-    /** Lets the state machine hang for so long from now on. */
+    /** Makes the state machine hang for {@code nanos} from now. A value of 0 ends a hang. */
     public void hangMachine(long nanos) {
         machineHangsUntilNanos = events.nowNanos() + nanos;
     }
 
-    /** Lets the disk hang for so long from now on. */
+    /** Makes the disk hang for {@code nanos} from now. A value of 0 ends a hang. */
     public void hangDisk(long nanos) {
         diskHangsUntilNanos = events.nowNanos() + nanos;
     }
 
-    /** Ends all that was done to the disk, the application and the clock. */
+    /** Ends all faults of this host's disk, application and clock. */
     public void recover() {
         slowDiskNanos = 0;
         slowMachineNanos = 0;
@@ -273,7 +285,7 @@ public final class Host {
         disk.setCapacity(Long.MAX_VALUE);
     }
 
-    /** How long the next write takes. */
+    /** Returns a random duration for the next write to the disk. */
     private long diskDelayNanos() {
         long delay = random.nextLong(DISK_NANOS);
         if (slowDiskNanos > 0 && random.nextInt(20) == 0) {
@@ -282,12 +294,12 @@ public final class Host {
         return delay;
     }
 
-    /** Lets the clock run faster or slower, by so many parts in a million. */
+    /** Makes the clock run fast by the given parts per million, or slow if the value is negative. */
     public void setDrift(int partsPerMillion) {
         clock.setDrift(partsPerMillion);
     }
 
-    /** Lets the clock jump ahead, as after a suspension. */
+    /** Makes the clock jump ahead, as it does after a machine was suspended. */
     public void jumpClock(long nanos) {
         clock.jump(nanos);
     }
@@ -306,7 +318,7 @@ public final class Host {
         @Override
         public long nanoTime() {
             long passed = events.nowNanos() - sinceNanos;
-            // The drift is spread evenly: in steps, it would set a slow clock back.
+            // Apply the drift within each millisecond too. In whole steps, it would make a slow clock go backwards.
             long withinMillisecond = passed % 1_000_000 * driftPartsPerMillion / 1_000_000;
             return baseNanos + passed + passed / 1_000_000 * driftPartsPerMillion + withinMillisecond;
         }

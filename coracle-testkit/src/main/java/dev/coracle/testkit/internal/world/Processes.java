@@ -15,9 +15,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The hosts of one simulated world, the processes on them, the network between them and the passing of time. This class
- * does not know which program a process runs. Hosts are numbered from 0; those of clients and of other clusters have no
- * number.
+ * The hosts of one simulation, the processes on them, the network between them, and the simulated time. This class does
+ * not know which program a process runs. Hosts are numbered from 0, except those of clients and of other clusters.
  */
 public final class Processes implements AutoCloseable {
     private static final Duration FOR_EVER = Duration.ofDays(10_000);
@@ -43,12 +42,12 @@ public final class Processes implements AutoCloseable {
         network = new SimulatedNetwork(events, random.split());
     }
 
-    /** Sets who hears, a line each, of what happens to hosts and members. */
+    /** Sets the receiver of the diary, which has one line of text for each notable event. */
     public void setDiary(Consumer<String> newDiary) {
         diary = newDiary;
     }
 
-    /** Tells something to whoever keeps a diary. */
+    /** Adds a line with the current time to the diary, if a diary is set. */
     public void note(String text) {
         if (diary != null) {
             diary.accept(String.format("%12.6f  %s", events.nowNanos() / 1e9, text));
@@ -62,12 +61,12 @@ public final class Processes implements AutoCloseable {
         return number;
     }
 
-    /** The number of hosts. */
+    /** Returns the number of numbered hosts. */
     public int hosts() {
         return hosts.size();
     }
 
-    /** Gives a host another address, as a container gets one whenever it starts. Nothing may run on it. */
+    /** Gives a host a new address, as a container gets one at each start. No process may be running on the host. */
     public void move(int host) {
         if (isUp(host)) {
             throw new IllegalStateException("host " + host + " runs; end its member before");
@@ -76,23 +75,23 @@ public final class Processes implements AutoCloseable {
         host(host).move("10.1." + moves / 250 + "." + (moves % 250 + 1) + ":7000");
     }
 
-    /** Where the member on a host is found by the others. */
+    /** Returns the current network address of a host. */
     public String address(int host) {
         return host(host).address();
     }
 
-    /** Cuts a host's power: of what its disk was not told to keep, chance takes what it wants. */
+    /** Cuts a host's power. A random part of the writes that its disk has not synced is lost. */
     public void crash(int host) {
         host(host).crash();
     }
 
-    /** Ends a member's process at once; the machine below it goes on. */
+    /** Kills the process on a host. The host keeps running, so unsynced writes survive. */
     public void kill(int host) {
         host(host).kill();
         network.ended(address(host));
     }
 
-    /** Stops all threads of a member for a while, as a debugger or a garbage collection does. */
+    /** Pauses all threads of the process on a host for a time, as a debugger or a garbage collection does. */
     public void pause(int host, Duration time) {
         SimProcess process = host(host).process();
         if (process != null) {
@@ -100,13 +99,13 @@ public final class Processes implements AutoCloseable {
         }
     }
 
-    /** Tells whether a process runs on a host, started or not. */
+    /** Tells whether a process runs on a host. */
     public boolean isUp(int host) {
         SimProcess process = host(host).process();
         return process != null && !process.hasEnded();
     }
 
-    /** The process of a host that is up. */
+    /** Returns the process on a host, which must be up. */
     public SimProcess process(int host) {
         return Objects.requireNonNull(host(host).process());
     }
@@ -119,12 +118,12 @@ public final class Processes implements AutoCloseable {
         return hosts.get(number);
     }
 
-    /** Cuts the way from one host to another; the way back stays as it is. */
+    /** Cuts the link from one host to another. The opposite direction is not affected. */
     public void cut(int from, int to) {
         network.cut(address(from), address(to));
     }
 
-    /** Cuts a host off from all others, both ways. */
+    /** Cuts all links between a host and the other numbered hosts, in both directions. */
     public void isolate(int host) {
         for (int other = 0; other < hosts.size(); other++) {
             if (other != host) {
@@ -134,7 +133,7 @@ public final class Processes implements AutoCloseable {
         }
     }
 
-    /** Mends every way that was cut. */
+    /** Repairs all links that were cut. */
     public void mend() {
         network.mend();
     }
@@ -143,12 +142,15 @@ public final class Processes implements AutoCloseable {
         return network;
     }
 
-    /** Lets time pass. */
+    /** Lets the given amount of simulated time pass. */
     public void run(Duration time) {
         runUntil(() -> false, time);
     }
 
-    /** Lets time pass until something holds, but not more than so much; tells whether it holds. */
+    /**
+     * Lets simulated time pass until a condition holds or {@code atMost} has passed. Returns whether the condition
+     * holds.
+     */
     public boolean runUntil(BooleanSupplier condition, Duration atMost) {
         long untilNanos = events.nowNanos() + atMost.toNanos();
         while (!condition.getAsBoolean()) {
@@ -161,12 +163,17 @@ public final class Processes implements AutoCloseable {
         return true;
     }
 
-    /** Lets time pass until a future is done, but not more than so much; tells whether it is. */
+    /**
+     * Lets simulated time pass until a future is done or {@code atMost} has passed. Returns whether the future is done.
+     */
     public boolean runUntilDone(CompletableFuture<?> future, Duration atMost) {
         return runUntil(future::isDone, atMost);
     }
 
-    /** Lets time pass for a test that waits for a member's answer, as {@code join} does. Members end each request in time. */
+    /**
+     * Runs the simulation while the test's own thread waits for an answer, as in {@code join}. It needs no time limit,
+     * because every request has a deadline.
+     */
     private void awaitAnswer(BooleanSupplier answered) {
         if (events.isInEvent()) {
             throw new IllegalStateException(
@@ -175,24 +182,24 @@ public final class Processes implements AutoCloseable {
         runUntil(answered, FOR_EVER);
     }
 
-    /** The current addresses of all hosts. */
+    /** Returns the current addresses of all numbered hosts. */
     public List<String> addresses() {
         return hosts.stream().map(Host::address).toList();
     }
 
-    /** A process on a new machine without a member. */
+    /** Starts a process for a client, on a new host without a number. */
     public SimProcess bootClient() {
         return boot(addOutsider("10.2.0." + (outsiders.size() + 1) + ":7000"));
     }
 
-    /** Adds a machine that has no number and no member of this cluster. */
+    /** Adds a host without a number, for a client or for a member of another cluster. */
     public Host addOutsider(String address) {
         Host machine = new Host(address, events, random.split());
         outsiders.add(machine);
         return machine;
     }
 
-    /** Begins a process that is no member of this cluster. */
+    /** Starts a process on a host, without a check after its steps. */
     public SimProcess boot(Host machine) {
         return boot(machine, turned -> {});
     }
@@ -202,17 +209,20 @@ public final class Processes implements AutoCloseable {
         return machine.boot(network, afterTurn, this::awaitAnswer);
     }
 
-    /** The simulated time since the beginning. */
+    /** Returns the simulated time that has passed since the simulation began. */
     public Duration time() {
         return Duration.ofNanos(events.nowNanos());
     }
 
-    /** Plans something outside of all members: what clients do, or a fault. */
+    /** Schedules an action that runs outside of all processes, such as a fault or a step of a test's client. */
     public void after(Duration delay, Runnable action) {
         events.after(delay.toNanos(), action);
     }
 
-    /** Plans something that happens within a member's process, and waits while that is paused; nothing if it is down. */
+    /**
+     * Schedules an action in the process on a host. The action waits while that process is paused, and is dropped if no
+     * process runs.
+     */
     public void within(int host, Runnable action) {
         SimProcess process = host(host).process();
         if (process != null) {
@@ -220,7 +230,7 @@ public final class Processes implements AutoCloseable {
         }
     }
 
-    /** How much has happened so far. */
+    /** Returns the number of simulated events so far. */
     public long happened() {
         return events.happened();
     }
@@ -250,7 +260,7 @@ public final class Processes implements AutoCloseable {
         stepCheck = check;
     }
 
-    /** Records a violation. The first one is thrown after the current event. */
+    /** Records a violation. The first violation is thrown when the current event has finished. */
     public void violated(Invariant invariant, String text) {
         violated(invariant, text, null);
     }

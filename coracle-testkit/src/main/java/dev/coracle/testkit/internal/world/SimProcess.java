@@ -27,19 +27,22 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run of a member, from its start to its end or crash: the world that it is started in. All that is planned here
- * ends with it, and waits while it is paused, as a process that is stopped does.
+ * One simulated process, from its start to its end or crash. It provides the {@link World} in which a member or client
+ * runs. Its scheduled actions wait while the process is paused, and are dropped when it ends.
  */
 public final class SimProcess {
     private static final long THREAD_NANOS = 40_000;
 
-    /** How long it takes at most until what waited in sockets is read, after a pause in which nothing was. */
+    /** The maximum delay after a pause until the process reads the data that has waited in its sockets. */
     private static final long SOCKETS_NANOS = 2_000_000;
 
-    /** How many tasks may wait for a worker. */
+    /** The maximum number of tasks that may wait for a worker. More are a violation of {@link Invariant#BOUNDED}. */
     private static final int WORKER_BOUND = 2_000;
 
-    /** Who is only there for work that others give looks for it by itself this rarely, in parts of the loop's turns. */
+    /**
+     * An idle agent other than the loop sleeps this many times longer than the loop. Only the loop must wake for ticks;
+     * the others are woken when work arrives.
+     */
     private static final int IDLE_FACTOR = 20;
 
     private final Host host;
@@ -54,25 +57,28 @@ public final class SimProcess {
     private boolean ended;
     private long pausedUntilNanos;
 
-    /** What became due during the pause, in that order. */
+    /** The actions that became due during the current pause, in their order. */
     private final ArrayDeque<Runnable> postponed = new ArrayDeque<>();
 
-    /** What has arrived during the pause, in that order. */
+    /** The deliveries from the network that arrived during the current pause, in their order. */
     private final ArrayDeque<Runnable> unread = new ArrayDeque<>();
 
-    /** What happens when this process ends: what others do when their connections to it break, for example. */
+    /** The actions that run when this process ends, such as telling its peers that their connections broke. */
     private final List<Runnable> atEnd = new ArrayList<>();
 
-    private long deafUntilNanos;
+    private long socketsWaitUntilNanos;
     private boolean applying;
 
-    /** Runs when the member pins its state. While it is set, the applier has a thread on which it can {@link #hang}. */
+    /**
+     * Code that runs whenever the state machine pins its state. While this is not null, the applier runs on a thread of
+     * its own, so that it can {@link #hang}.
+     */
     private @Nullable Runnable pinCode;
 
-    /** The applier's thread while it hangs. */
+    /** The thread that applies commands, while it is blocked in {@link #hang}; otherwise null. */
     private @Nullable Coroutine hanging;
 
-    /** The kinds of the requests that have arrived since {@link #allowHarm}. */
+    /** The kinds of the remote calls that have arrived since {@link #allowHarm}. */
     private final BitSet calls = new BitSet();
 
     SimProcess(
@@ -114,7 +120,7 @@ public final class SimProcess {
         return host;
     }
 
-    /** The node, once it runs. */
+    /** Returns the Raft node of this process, or null if none has been started. */
     @Nullable
     public RaftNode node() {
         return node;
@@ -124,12 +130,12 @@ public final class SimProcess {
         return ended;
     }
 
-    /** Tells whether the code that runs now belongs to the thread that applies commands. */
+    /** Tells whether the calling code runs in a turn of the agent that applies commands. */
     public boolean isApplying() {
         return applying;
     }
 
-    /** Lets the state machine run harmful code from now on, among it {@code atPin} whenever its state is pinned. */
+    /** Allows the state machine to {@link #hang} from now on, and runs {@code atPin} whenever its state is pinned. */
     public void allowHarm(Runnable atPin) {
         pinCode = atPin;
         calls.clear();
@@ -143,7 +149,10 @@ public final class SimProcess {
         return calls.get(kind);
     }
 
-    /** Called by the state machine at the beginning of a snapshot, a checkpoint or a digest. */
+    /**
+     * Gives faults a chance to throw or hang. The state machine calls this at the beginning of a snapshot, checkpoint
+     * or digest.
+     */
     public void beforePin() {
         if (pinCode != null) {
             pinCode.run();
@@ -152,7 +161,7 @@ public final class SimProcess {
         }
     }
 
-    /** Blocks the state machine's call until {@link #endHarm}. Only after {@link #allowHarm}. */
+    /** Blocks the calling state machine until {@link #endHarm}. {@link #allowHarm} must have been called before. */
     public void hang() {
         hanging = Objects.requireNonNull(Coroutine.current());
         applying = false;
@@ -160,7 +169,7 @@ public final class SimProcess {
         applying = true;
     }
 
-    /** Lets a call that hangs return. */
+    /** Undoes {@link #allowHarm}, and lets a state machine that is blocked in {@link #hang} continue. */
     public void endHarm() {
         pinCode = null;
         Coroutine applier = hanging;
@@ -170,20 +179,22 @@ public final class SimProcess {
         }
     }
 
-    /** Runs something that may wait. */
+    /** Runs code that may block on a new simulated thread of this process. */
     public void start(Runnable code) {
         after(0, () -> coroutines.add(new Coroutine(code, wake -> after(0, wake))));
     }
 
-    /** Stops all that goes on for a while, from now on: an earlier pause may end sooner. */
+    /**
+     * Pauses this process for {@code nanos} from now. This replaces an earlier pause, which may therefore end sooner.
+     */
     public void pause(long nanos) {
         pausedUntilNanos = events.nowNanos() + nanos;
         events.after(nanos, this::resume);
-        deafUntilNanos = pausedUntilNanos + (nanos == 0 ? 0 : random.nextLong(SOCKETS_NANOS));
-        events.after(deafUntilNanos - events.nowNanos(), this::readSockets);
+        socketsWaitUntilNanos = pausedUntilNanos + (nanos == 0 ? 0 : random.nextLong(SOCKETS_NANOS));
+        events.after(socketsWaitUntilNanos - events.nowNanos(), this::readSockets);
     }
 
-    /** Ends everything at once, as a signal or a power cut does. */
+    /** Ends this process and all its threads at once, as a kill or a power cut does. */
     void end() {
         endHarm();
         ended = true;
@@ -194,12 +205,12 @@ public final class SimProcess {
         actions.forEach(Runnable::run);
     }
 
-    /** Plans something for the moment at which this process has ended. */
+    /** Registers an action that runs when this process ends. */
     public void atEnd(Runnable action) {
         atEnd.add(action);
     }
 
-    /** Like {@link #arrives}, but the sender notices if this process ends before it has read it. */
+    /** Like {@link #arrives}, but runs {@code onBreak} instead if this process ends before it has read the delivery. */
     void arrivesOrBreaks(long delayNanos, Runnable action, Runnable onBreak) {
         if (ended) {
             onBreak.run();
@@ -212,12 +223,12 @@ public final class SimProcess {
         });
     }
 
-    /** Plans something that this process does. */
+    /** Schedules an action in this process. The action waits during a pause, and is dropped if the process ends. */
     public void after(long delayNanos, Runnable action) {
         events.after(delayNanos, () -> run(action));
     }
 
-    /** Plans something that this process does when it has gone on for so long without a pause. */
+    /** Schedules an action for when this process has run for {@code delayNanos} without being paused. */
     public void afterUnpaused(long delayNanos, Runnable action) {
         long sinceNanos = events.nowNanos();
         after(delayNanos, () -> {
@@ -230,8 +241,8 @@ public final class SimProcess {
     }
 
     /**
-     * Plans something that comes to this process by the network. After a pause others may be at work before the threads
-     * that read sockets are.
+     * Schedules a delivery from the network to this process. After a pause, other actions may run before the waiting
+     * deliveries, as other threads may run before those that read sockets.
      */
     void arrives(long delayNanos, Runnable action) {
         events.after(delayNanos, () -> hear(action));
@@ -243,7 +254,7 @@ public final class SimProcess {
     }
 
     private void readSockets() {
-        while (!unread.isEmpty() && deafUntilNanos <= events.nowNanos()) {
+        while (!unread.isEmpty() && socketsWaitUntilNanos <= events.nowNanos()) {
             run(unread.remove());
         }
     }
@@ -269,12 +280,12 @@ public final class SimProcess {
         }
     }
 
-    /** How long it takes until another thread goes on. */
+    /** Returns a random delay for handing work from one thread to another. */
     private long handOff() {
         return random.nextLong(THREAD_NANOS);
     }
 
-    /** An agent that has a turn when it is woken, and now and then. */
+    /** Schedules the turns of one agent: soon after it is woken, and periodically while it is idle. */
     private final class AgentTurns {
         private final Agent agent;
         private final Clock clock;
@@ -306,10 +317,10 @@ public final class SimProcess {
             }
             plannedNanos = at;
             plan++;
-            long mine = plan;
+            long scheduled = plan;
             events.after(delay, () -> {
-                // A plan that was replaced does nothing at all.
-                if (mine == plan) {
+                // Skip this turn if an earlier one has been scheduled in its place.
+                if (scheduled == plan) {
                     run(turn);
                 }
             });
@@ -411,13 +422,17 @@ public final class SimProcess {
             try {
                 await(future);
             } catch (InterruptedException e) {
-                // The wait that follows would hold up the whole simulation.
+                // Keep waiting in simulated time. After a return, the caller's real wait would block the whole
+                // simulation.
                 beforeWait(future);
                 Thread.currentThread().interrupt();
             }
         }
 
-        /** The test itself waits, on the thread that runs the simulation. */
+        /**
+         * Runs the simulation until a future is done. Used when the waiting thread is the test's own, which drives the
+         * simulation.
+         */
         private void letTimePass(CompletableFuture<?> future) {
             passTime.accept(() -> future.isDone() || ended);
             if (!future.isDone()) {
@@ -434,7 +449,7 @@ public final class SimProcess {
 
         @Override
         public void execute(Runnable task) {
-            // Each behind the one before.
+            // Tasks run in the order in which they were submitted.
             busyUntilNanos = Math.max(busyUntilNanos, events.nowNanos() + handOff());
             schedule(task, busyUntilNanos - events.nowNanos());
         }

@@ -37,12 +37,13 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The network between simulated hosts. Messages travel as their bytes, a frame a flush, after the handshake of our own
- * streams; frames are lost, late, doubled, out of order, old or damaged as {@link Conditions} say, and links can be cut
- * one way. Snapshots travel in pieces from one store to the other, requests as they do in production.
+ * The network between simulated hosts. Raft messages travel encoded, one frame for each flush, after the same handshake
+ * as in production. Frames are lost, delayed, duplicated, reordered, replayed or damaged as the {@link Conditions} say,
+ * and links can be cut in one direction. Snapshots travel in chunks from one snapshot store to the other, and remote
+ * calls as a request and a reply.
  */
 public final class SimulatedNetwork {
-    /** How the network is. Parts of a thousand; times in nanoseconds. */
+    /** The faults that affect all links. The {@code int} fields are probabilities in thousandths. */
     public static final class Conditions {
         public int lost;
         public int doubled;
@@ -53,12 +54,12 @@ public final class SimulatedNetwork {
         long slowNanos = 50_000_000;
     }
 
-    /** Hears of what happens on the network. */
+    /** Is told about the members' traffic, in order to check it. */
     public interface Observer {
-        /** A message leaves a member. */
+        /** Called when a member sends a Raft message. */
         default void onSend(Message message) {}
 
-        /** Sending a snapshot ended. */
+        /** Called when the transfer of a snapshot has succeeded or failed. */
         default void onSnapshot(Message.InstallSnapshot message, boolean failed) {}
     }
 
@@ -66,7 +67,7 @@ public final class SimulatedNetwork {
     private static final int MAX_OFFERS = 200;
     private static final long RETRY_NANOS = 1_000_000;
 
-    /** How often a stream is opened anew, as if the one before had broken. */
+    /** How often a member reopens its stream to each peer, as if the previous stream had broken. */
     private static final long STREAM_NANOS = 2_000_000_000;
 
     private static final int CHUNK_BYTES = 4_096;
@@ -74,19 +75,19 @@ public final class SimulatedNetwork {
     private static final int REMEMBERED_FRAMES = 64;
     private static final Connection CONNECTION = new Connection(null, null);
 
-    /** What there is to know of one direction between two addresses. */
+    /** The state of one direction of the connection between two addresses. */
     private static final class Link {
         private final String to;
 
-        /** The last frames, which may be heard again. */
+        /** The most recent frames on this link, which are kept so that they can be replayed. */
         private final ArrayDeque<Frame> sent = new ArrayDeque<>();
 
         private boolean cut;
 
-        /** By how much it is slower at most. */
+        /** The maximum extra delay of this link; 0 if it is not slowed down. */
         private long slowNanos;
 
-        /** What was sent until then is lost. */
+        /** The time of this link's last reset. Frames and calls that were in flight at that time are lost. */
         private long resetAtNanos = Long.MIN_VALUE;
 
         Link(String to) {
@@ -94,7 +95,7 @@ public final class SimulatedNetwork {
         }
     }
 
-    /** A request that has no answer yet. */
+    /** A remote call that has not been answered yet. */
     private record OpenCall(SimProcess caller, String address, CompletableFuture<byte[]> answer) {
         boolean isBetween(String one, String other) {
             String own = caller.host().address();
@@ -107,10 +108,10 @@ public final class SimulatedNetwork {
     private final Codec<Message> codec = Dialect.NATIVE.codec().messages();
     private final Map<String, Endpoint> endpoints = new HashMap<>();
 
-    /** By the address of the sender, and then by that of the receiver. */
+    /** All links, by the address of the sender and then by that of the receiver. */
     private final Map<String, Map<String, Link>> links = new HashMap<>();
 
-    /** The links that have carried frames, in the order in which they began to. */
+    /** The links that have carried frames, in the order of their first frames. */
     private final List<Link> used = new ArrayList<>();
 
     private final Set<OpenCall> openCalls = new LinkedHashSet<>();
@@ -134,18 +135,18 @@ public final class SimulatedNetwork {
         return conditions;
     }
 
-    /** Makes the network as it was in the beginning; what is cut stays cut. */
+    /** Restores the normal conditions and the normal speed of every link. Links that are cut stay cut. */
     public void recover() {
         conditions = new Conditions();
         forEachLink(link -> link.slowNanos = 0);
     }
 
-    /** Ends what all links suffer alike. */
+    /** Restores the normal {@link Conditions}. Faults of single links remain. */
     public void resetConditions() {
         conditions = new Conditions();
     }
 
-    /** Makes both directions between two addresses as they were in the beginning. */
+    /** Repairs both directions between two addresses, and removes their extra delays. */
     public void heal(String one, String other) {
         for (Link link : List.of(link(one, other), link(other, one))) {
             link.cut = false;
@@ -153,25 +154,31 @@ public final class SimulatedNetwork {
         }
     }
 
-    /** Tells whether a node has opened a stream to the last member at an address, under that member's id. */
+    /**
+     * Tells whether another node has opened a stream to the latest member at an address, and has named that member's id
+     * as the receiver.
+     */
     public boolean wasCalledByPeer(String address) {
         Endpoint endpoint = endpoints.get(address);
         return endpoint != null && endpoint.calledByPeer;
     }
 
-    /** Lets one direction be slower, by up to so long; 0 ends it. */
+    /** Adds a random delay of up to {@code nanos} to one direction of a link. A value of 0 removes the delay. */
     public void slowDown(String from, String to, long nanos) {
         link(from, to).slowNanos = nanos;
     }
 
-    /** Resets all connections between two addresses: what is on its way is lost, and who waits for an answer hears of it. */
+    /** Resets all connections between two addresses. Frames in flight are lost, and open calls fail. */
     public void reset(String one, String other) {
         link(one, other).resetAtNanos = events.nowNanos();
         link(other, one).resetAtNanos = events.nowNanos();
         breakCall(call -> call.isBetween(one, other));
     }
 
-    /** The process at an address has ended, and its system says so to whoever waits for it. */
+    /**
+     * Tells the peers and callers of an address that its process has ended, as the host's operating system would by
+     * closing the connections.
+     */
     public void ended(String address) {
         breakCall(call -> call.address.equals(address));
         endpoints
@@ -184,7 +191,10 @@ public final class SimulatedNetwork {
                 }));
     }
 
-    /** Cuts one direction as a firewall that rejects does: connections are reset, and the sender's next one is refused. */
+    /**
+     * Cuts one direction like a firewall that rejects packets: connections are reset, and the sender's next attempt to
+     * connect is refused.
+     */
     public void refuse(String from, String to) {
         cut(from, to);
         reset(from, to);
@@ -207,8 +217,8 @@ public final class SimulatedNetwork {
     }
 
     /**
-     * Lets a host hear again what it was sent of late, each frame at some time within so long. What was late already when
-     * a link was cut still arrives.
+     * Delivers the recent frames to an address again, each at a random time within {@code nanos}. They arrive even over
+     * a cut link, like frames that were already in flight when it was cut.
      */
     public void replay(String address, long nanos) {
         for (Link link : used) {
@@ -232,52 +242,53 @@ public final class SimulatedNetwork {
         return sentAtNanos <= link.resetAtNanos;
     }
 
-    /** The identity of the data directory of whoever listens at an address; 0 if nobody does. */
+    /** Returns the identity of the data directory of the member that listens at an address, or 0 if none listens. */
     public long incarnation(String address) {
         Endpoint endpoint = listening(address);
         return endpoint == null ? 0 : endpoint.binding.incarnation();
     }
 
-    /** What answers raftify's requests at an address; null if nobody listens there. */
+    /** Returns the handler of raftify's service at an address, or null if no member listens there. */
     @Nullable
     public RaftServiceHandler service(String address) {
         Endpoint endpoint = listening(address);
         return endpoint == null ? null : endpoint.binding.raftServiceHandler();
     }
 
-    /** A number that depends on every message that arrived, and when. */
+    /** Returns a hash of all messages that have arrived, and of their times of arrival. */
     public long trace() {
         return trace;
     }
 
-    /** How many frames were lost, for whatever reason. */
+    /** Returns the number of frames that were lost for any reason. */
     public long lost() {
         return lostFrames;
     }
 
-    /** Cuts one direction between two addresses. */
+    /** Cuts one direction of the link between two addresses. */
     public void cut(String from, String to) {
         link(from, to).cut = true;
     }
 
-    /** Mends one direction between two addresses. */
+    /** Repairs one direction of the link between two addresses. */
     public void mend(String from, String to) {
         link(from, to).cut = false;
     }
 
-    /** Mends all that is cut. */
+    /** Repairs all links that are cut. */
     public void mend() {
         forEachLink(link -> link.cut = false);
     }
 
     Network bind(SimProcess process, World.Binding binding) {
-        // Nothing answers a process that has ended, and its requests would keep the memory of its node for ever.
+        // Drop the open calls of processes that have ended. They are never answered, and would keep those nodes in
+        // memory.
         openCalls.removeIf(call -> call.caller.hasEnded());
         if (binding.dialect() != Dialect.NATIVE) {
             throw new IllegalArgumentException(
                     "dialect: " + binding.dialect() + " cannot be simulated, only NATIVE can");
         }
-        // A host that had lost its power resets the connections of its earlier processes.
+        // A host that comes back after a power cut resets the connections of its earlier processes.
         breakCall(call -> call.address.equals(process.host().address()));
         Endpoint endpoint = new Endpoint(process, binding);
         endpoints.put(process.host().address(), endpoint);
@@ -328,7 +339,7 @@ public final class SimulatedNetwork {
         trace = (trace ^ value) * 0x100000001b3L;
     }
 
-    // ---- requests
+    // ---- remote calls
 
     private CompletableFuture<byte[]> call(
             SimProcess caller,
@@ -440,7 +451,7 @@ public final class SimulatedNetwork {
         } catch (RuntimeException e) {
             responder.unknown(String.valueOf(e.getMessage()));
         } catch (BugError e) {
-            // As the real transport does with an Error on one of its threads.
+            // The real transport reports an Error on one of its threads in the same way.
             target.binding.listener().failed(e);
         }
     }
@@ -452,9 +463,12 @@ public final class SimulatedNetwork {
                         new CallException(CallException.Kind.UNREACHABLE, true, address + ": the connection broke")));
     }
 
-    // ---- messages
+    // ---- Raft messages
 
-    /** A member's place in the network: what it sends with, and where what is sent to it arrives. */
+    /**
+     * One member's attachment to the network. It is the member's transport, and receives the frames that are sent to
+     * the member.
+     */
     private final class Endpoint implements Network, Transport {
         private final SimProcess process;
         private final World.Binding binding;
@@ -465,7 +479,7 @@ public final class SimulatedNetwork {
         private final List<Transfer> incoming = new ArrayList<>();
         private final Map<Long, RefusalCode> refusedBy = new HashMap<>();
 
-        /** Whether the listener was told last that a peer is connected, by its id. */
+        /** By peer id, whether the member's listener was last told that this peer is connected. */
         private final Map<Long, Boolean> connected = new HashMap<>();
 
         private @Nullable Inbound inbound;
@@ -528,7 +542,10 @@ public final class SimulatedNetwork {
             }
         }
 
-        /** A member opens its streams before it has anything to send, and again when they broke: the peer hears of it. */
+        /**
+         * Shakes hands with a peer now and periodically. A real member also opens its streams before it has anything to
+         * send, and reopens them when they break, so its peers learn of it.
+         */
         private void openStream(long id, String address) {
             if (closed || !address.equals(peers.get(id))) {
                 return;
@@ -580,7 +597,7 @@ public final class SimulatedNetwork {
             }
             events.after(delay(), () -> {
                 Endpoint target = listening(address);
-                // Notes travel on the stream of the messages, whose opener may be refused.
+                // Notes share the stream of the Raft messages, so they also need a handshake that the peer accepts.
                 if (target != null && !isCut(process.host().address(), address) && shakeHands(target, to)) {
                     target.process.arrives(0, () -> {
                         Inbound in = target.inbound;
@@ -664,7 +681,7 @@ public final class SimulatedNetwork {
                 return;
             }
             if (broken) {
-                // What can still be read was damaged on a link that checks what it carries.
+                // The damaged frame can still be decoded, but a real link's checksum would have rejected it.
                 lose(to);
                 return;
             }
@@ -686,7 +703,10 @@ public final class SimulatedNetwork {
             return garbage;
         }
 
-        /** What an end of a stream asks of the other when it begins; here before each frame, as if it broke each time. */
+        /**
+         * Performs the handshake of a stream, and returns whether both ends accept it. The simulation repeats it before
+         * each frame, as if the stream broke every time.
+         */
         private boolean shakeHands(Endpoint target, long to) {
             Handshake handshake = new Handshake(
                     Handshake.VERSION,
@@ -696,7 +716,8 @@ public final class SimulatedNetwork {
                     binding.incarnation(),
                     to,
                     advertised,
-                    // What is still under way from an earlier run is on a stream that was let in then.
+                    // A frame from an ended process travels on a stream that was already admitted, so its starts are
+                    // not checked again.
                     process.hasEnded() ? List.of() : starts,
                     binding.admission().clusterName(),
                     binding.admission().clusterKind());
@@ -752,7 +773,8 @@ public final class SimulatedNetwork {
             }
             int taken = in.offer(0, messages);
             if (taken < messages.size() && offers < MAX_OFFERS) {
-                // The node is full: the stream holds what it has, and its sender.
+                // The node's inbox is full. Offer the remaining messages again later, as a stream with back-pressure
+                // does.
                 List<Message> rest = List.copyOf(messages.subList(taken, messages.size()));
                 process.after(RETRY_NANOS, () -> offer(rest, offers + 1));
             }
@@ -760,7 +782,7 @@ public final class SimulatedNetwork {
 
         private void lose(long to) {
             lostFrames++;
-            // Most losses are noticed when the stream breaks, many not.
+            // The sender learns of only some losses, as when a real stream breaks.
             if (random.nextInt(3) == 0) {
                 unreachable(to);
             }
@@ -849,8 +871,8 @@ public final class SimulatedNetwork {
         }
 
         /**
-         * A snapshot on its way from here. As in the gRPC transport, it gives way to one of a later term. As with an older
-         * member, it goes on when its sender ceases to lead.
+         * The transfer of a snapshot from this member to a peer. As in the gRPC transport, a transfer from a later term
+         * aborts it. As in older versions of Coracle, it continues when its sender stops leading.
          */
         private final class Transfer {
             private final Message.InstallSnapshot install;
@@ -946,7 +968,7 @@ public final class SimulatedNetwork {
             try {
                 source.close();
             } catch (IOException e) {
-                // It was only read.
+                // The source was only read, so a failure to close it loses nothing.
             }
         }
     }

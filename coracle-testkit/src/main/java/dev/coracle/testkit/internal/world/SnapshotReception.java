@@ -22,68 +22,80 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a host receives snapshots: how fast, and with how much room. Limited room is what the guide asks for, two copies of the
- * state. It applies only while the first piece of a snapshot is written, which is when a member looks at it, because the
- * reserve of a simulated log is larger than any simulated state.
+ * Controls how a host receives snapshots: how slowly, and with how much free disk space. Limited space means two copies
+ * of the state, which is what the guide asks for. The limit applies only while the first chunk of a snapshot is
+ * written, which is when a member checks its space. A permanent limit is not possible, because a simulated log reserves
+ * more space than any simulated state takes.
  */
 public final class SnapshotReception {
     private static final Path STATE = MemberFiles.DIRECTORY.resolve("state");
 
-    /** For the small files that a checkpoint does not share with the machine. Less than one table. */
+    /**
+     * Extra space for the small files that a checkpoint does not share with the state machine. It is less than one
+     * table.
+     */
     private static final int SLACK_BYTES = 400;
 
-    /** How long a member may lack room once all faults have ended. */
-    private static final long PATIENCE_NANOS = 100 * Timing.ELECTION_NANOS;
+    /** How long after the end of all faults a member may still lack the space to receive a snapshot. */
+    private static final long GRACE_NANOS = 100 * Timing.ELECTION_NANOS;
 
     private final EventQueue events;
 
-    /** Hears that the room does not suffice; null while there is no limit. */
-    private @Nullable Consumer<String> onStuck;
+    /** Is told when the limited disk space turns out to be too small; null while the space is not limited. */
+    private @Nullable Consumer<String> onTooSmall;
 
-    /** Decides on delays; null while there are none. */
+    /** The random source for the delays of a transfer; null while transfers are not delayed. */
     private @Nullable SplittableRandom delayRandom;
 
     private Runnable atNextBegin = () -> {};
     private @Nullable Runnable killAtNextStored;
 
-    /** The file that the last process stored just before it was killed, and so has not recorded. */
+    /**
+     * The snapshot file that the last process stored just before it was killed, and did not record in its log; or null.
+     */
     private @Nullable Path unrecorded;
 
-    private long calmSinceNanos = Long.MAX_VALUE;
+    private long faultsEndedNanos = Long.MAX_VALUE;
 
     SnapshotReception(EventQueue events) {
         this.events = events;
     }
 
-    /** Limits the room for the rest of the run. */
-    public void limitRoom(Consumer<String> newOnStuck) {
-        onStuck = newOnStuck;
+    /**
+     * Limits the disk space for receiving snapshots for the rest of the run. {@code listener} is told if it is too
+     * small.
+     */
+    public void limitRoom(Consumer<String> listener) {
+        onTooSmall = listener;
     }
 
-    /** Lets each step of a transfer take up to an election timeout; null ends it. */
-    public void setDelays(@Nullable SplittableRandom chance) {
-        delayRandom = chance;
+    /** Delays each step of a transfer by up to an election timeout. Null ends the delays. */
+    public void setDelays(@Nullable SplittableRandom random) {
+        delayRandom = random;
     }
 
     public void atNextBegin(Runnable action) {
         atNextBegin = action;
     }
 
-    /** Lets the process end between storing its next snapshot and recording it. The room must be limited. */
+    /**
+     * Runs {@code kill} after the next snapshot is stored and before the log records it. {@link #limitRoom} must have
+     * been called.
+     */
     public void killAtNextStored(Runnable kill) {
         killAtNextStored = kill;
     }
 
-    /** Ends all faults. Limited room is none. */
+    /** Ends the delays and cancels the planned actions. The limit on disk space stays, because it is not a fault. */
     public void recover() {
         delayRandom = null;
         killAtNextStored = null;
         atNextBegin = () -> {};
     }
 
-    /** Notes that no further fault will come. */
+    /** Records the time at which the run's faults have ended. */
     void onFaultsEnded() {
-        calmSinceNanos = events.nowNanos();
+        faultsEndedNanos = events.nowNanos();
     }
 
     void onBegin() {
@@ -91,7 +103,9 @@ public final class SnapshotReception {
         atNextBegin = () -> {};
     }
 
-    /** Commits a snapshot, and tells whether the process lives to hand it to its node. */
+    /**
+     * Commits a received snapshot. Returns false if the process is to be killed before its node learns of the snapshot.
+     */
     boolean commit(SimDisk disk, SnapshotStore.Sink sink, EntryId id) throws IOException, StorageException {
         String name = String.format(Locale.ROOT, "%016x-%016x.snap", id.term(), id.index());
         Runnable kill = killAtNextStored;
@@ -109,31 +123,36 @@ public final class SnapshotReception {
         return false;
     }
 
-    /** Checks that a node which has just recovered has freed the room of what it had not recorded. */
+    /**
+     * Checks that a node which has just started has deleted a snapshot that was stored but never recorded in its log.
+     */
     void onNodeStarted(SimDisk disk) {
         Path file = unrecorded;
         unrecorded = null;
         try {
-            if (file != null && onStuck != null && disk.copy().process().exists(file)) {
-                onStuck.accept("it starts with " + file + ", which its log does not record");
+            if (file != null && onTooSmall != null && disk.copy().process().exists(file)) {
+                onTooSmall.accept("it starts with " + file + ", which its log does not record");
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    /** How long the next step takes besides. */
+    /** Returns the extra delay of the next step of a transfer. */
     long delayNanos() {
         return delayRandom == null || delayRandom.nextBoolean() ? 0 : delayRandom.nextLong(Timing.ELECTION_NANOS);
     }
 
-    /** Writes the first piece of a snapshot of {@code sizeBytes}. */
+    /**
+     * Writes the first chunk of a snapshot whose total size is {@code sizeBytes}, with the limit on disk space in
+     * force.
+     */
     void writeFirst(SimDisk disk, OutputStream sink, byte[] piece, long sizeBytes) throws IOException {
-        if (onStuck == null) {
+        if (onTooSmall == null) {
             sink.write(piece);
             return;
         }
-        // Looking at the disk itself would set off its faults.
+        // Measure a copy of the disk, because operations on the disk itself would trigger its faults.
         Disk copy = disk.copy().process();
         Set<ByteBuffer> files = new HashSet<>();
         long stateBytes = addFiles(copy, STATE, files);
@@ -145,8 +164,8 @@ public final class SnapshotReception {
         try {
             sink.write(piece);
         } catch (IOException e) {
-            if (room < sizeBytes && events.nowNanos() - PATIENCE_NANOS > calmSinceNanos) {
-                onStuck.accept("it keeps " + copy.list(MemberFiles.CHECKPOINTS) + ", and " + e.getMessage());
+            if (room < sizeBytes && events.nowNanos() - GRACE_NANOS > faultsEndedNanos) {
+                onTooSmall.accept("it keeps " + copy.list(MemberFiles.CHECKPOINTS) + ", and " + e.getMessage());
             }
             throw e;
         } finally {
@@ -154,7 +173,10 @@ public final class SnapshotReception {
         }
     }
 
-    /** Returns the size of the files that are new to the set. Equal files count once, as if links always worked. */
+    /**
+     * Adds the contents of all files below a path to the set, and returns the total size of the new ones. Equal files
+     * count once, as if they were hard links.
+     */
     private static long addFiles(Disk disk, Path path, Set<ByteBuffer> files) throws IOException {
         if (!disk.exists(path)) {
             return 0;
