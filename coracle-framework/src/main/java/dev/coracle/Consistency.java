@@ -8,7 +8,7 @@ public enum Consistency {
      */
     LINEARIZABLE,
     /**
-     * The same, but the leader trusts the clocks and saves the round: for three quarters of an election timeout after the
+     * Linearizable too, but the leader trusts the clocks and saves the round: for three quarters of an election timeout after the
      * last one it knows that no other member can lead. A read on another member asks the leader, and costs the way there
      * and back. Where there is no lease, at first, after a pause in such reads, after the configuration has changed and once
      * leadership was to be handed over, it is as {@link #LINEARIZABLE}, and its round begins the next lease. While leases

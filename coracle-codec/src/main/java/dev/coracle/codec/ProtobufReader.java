@@ -127,7 +127,7 @@ public final class ProtobufReader {
         }
     }
 
-    /** The same in a heap buffer. If an array is being decoded, this is a view of it and no copy. */
+    /** Reads a field of bytes as a heap buffer. If an array is being decoded, this is a view of it and no copy. */
     public ByteBuffer view(String field) throws CodecException {
         if (array == null) {
             return ByteBuffer.wrap(bytes(field));

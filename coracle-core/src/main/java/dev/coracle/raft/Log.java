@@ -42,7 +42,7 @@ final class Log {
         return broken;
     }
 
-    /** The same for committed entries that are gone, in the leader's log or in this server's. */
+    /** Like {@link #fatal}, for committed entries that are gone, in the leader's log or in this server's. */
     Check.BrokenInvariantException lostEntries(boolean leadersLoss, String format, @Nullable Object... args) {
         return new Check.LostEntriesException(
                 leadersLoss, String.valueOf(fatal(format, args).getMessage()));

@@ -178,7 +178,7 @@ public sealed interface Message {
             return of(preVote, from, to, term, last, leaderTransfer, EntryId.NONE, 0);
         }
 
-        /** The same; {@code commit} is 0/0 where it is not told. */
+        /** A request that also carries the candidate's {@code commit}, which is 0/0 if it is not sent. */
         static VoteRequest of(
                 boolean preVote,
                 long from,
@@ -207,7 +207,7 @@ public sealed interface Message {
             return of(preVote, from, to, term, reject, EntryId.NONE);
         }
 
-        /** The same; {@code commit} is 0/0 where it is not told. */
+        /** An answer that also carries the voter's {@code commit}, which is 0/0 if it is not sent. */
         static VoteResponse of(boolean preVote, long from, long to, long term, boolean reject, EntryId commit) {
             return preVote
                     ? new PreVoteReply(from, to, term, reject, commit.index(), commit.term())

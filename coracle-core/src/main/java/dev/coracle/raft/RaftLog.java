@@ -364,7 +364,7 @@ final class RaftLog {
         return entries;
     }
 
-    /** The same; null if storage has to fetch them first, which it may only for somebody whom it can tell. */
+    /** The entries in [low, high), or null if storage must fetch them first. That needs a non-null {@code fetch}. */
     private @Nullable List<Entry> slice(long low, long high, long maxSize, @Nullable EntryFetch fetch)
             throws CompactedException {
         if (low > high) {

@@ -21,7 +21,7 @@ public final class ThisProgram {
         return command(jvmOptions, System.getProperty("java.class.path"), mainClass);
     }
 
-    /** The same on another class path, such as the jar of another version. */
+    /** The command that runs {@code mainClass} on another class path, such as the jar of another version. */
     public static List<String> command(List<String> jvmOptions, String classPath, String mainClass) {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());

@@ -33,7 +33,7 @@ final class LatestStatus {
         return raft.stopped().isDone() ? null : latest;
     }
 
-    /** The same, but the last answer when there is none now: counters must not go back. */
+    /** The current status, or the last known one if there is none now: counters must not go back. */
     synchronized @Nullable RaftStatus getLastKnown() {
         get();
         return lastKnown;

@@ -30,22 +30,22 @@ public record RocksDbOptions(int maxBatchBytes, long writeBufferBytes, long bloc
         }
     }
 
-    /** The same with another limit for batches. */
+    /** Returns a copy with another limit for batches. */
     public RocksDbOptions withMaxBatchBytes(int value) {
         return new RocksDbOptions(value, writeBufferBytes, blockCacheBytes, lowSpaceBytes);
     }
 
-    /** The same with other write buffers. */
+    /** Returns a copy with other write buffers. */
     public RocksDbOptions withWriteBufferBytes(long value) {
         return new RocksDbOptions(maxBatchBytes, value, blockCacheBytes, lowSpaceBytes);
     }
 
-    /** The same with another cache. */
+    /** Returns a copy with another cache. */
     public RocksDbOptions withBlockCacheBytes(long value) {
         return new RocksDbOptions(maxBatchBytes, writeBufferBytes, value, lowSpaceBytes);
     }
 
-    /** The same with another watermark. */
+    /** Returns a copy with another watermark. */
     public RocksDbOptions withLowSpaceBytes(long value) {
         return new RocksDbOptions(maxBatchBytes, writeBufferBytes, blockCacheBytes, value);
     }

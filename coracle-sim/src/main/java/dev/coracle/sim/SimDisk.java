@@ -232,7 +232,7 @@ public final class SimDisk {
         crashKeeping(change -> random.next(2) == 0);
     }
 
-    /** The same; of the {@link #unsynced} changes, numbered from 0 in their order, those survive that are chosen. */
+    /** Like {@link #crash}, but keeps the {@link #unsynced} changes, numbered from 0, that {@code survives} accepts. */
     public synchronized void crashKeeping(IntPredicate survives) {
         crashes++;
         durableChanges++;

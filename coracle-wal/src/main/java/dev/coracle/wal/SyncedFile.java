@@ -47,8 +47,8 @@ final class SyncedFile {
     }
 
     /**
-     * The same for who only looks, perhaps while another process writes: to be read before the segments are listed, so
-     * that what it tells of is there.
+     * Reads the mark for a read-only tool, while another process may be writing. Call it before listing the segments, so
+     * that the listing has the segment that the mark names.
      */
     static @Nullable SyncedMark peek(Disk disk, Path directory) throws StorageException {
         try {

@@ -51,32 +51,32 @@ public record WalOptions(
         }
     }
 
-    /** The same for another group. */
+    /** Returns a copy for another group. */
     public WalOptions withGroup(long value) {
         return new WalOptions(value, segmentBytes, maxBatchBytes, lowSpaceBytes, metadata, observer, clock);
     }
 
-    /** The same with segments of another size. */
+    /** Returns a copy with segments of another size. */
     public WalOptions withSegmentBytes(long value) {
         return new WalOptions(group, value, maxBatchBytes, lowSpaceBytes, metadata, observer, clock);
     }
 
-    /** The same with another limit for batches. */
+    /** Returns a copy with another limit for batches. */
     public WalOptions withMaxBatchBytes(int value) {
         return new WalOptions(group, segmentBytes, value, lowSpaceBytes, metadata, observer, clock);
     }
 
-    /** The same with another watermark. */
+    /** Returns a copy with another watermark. */
     public WalOptions withLowSpaceBytes(long value) {
         return new WalOptions(group, segmentBytes, maxBatchBytes, value, metadata, observer, clock);
     }
 
-    /** The same with other metadata. */
+    /** Returns a copy with other metadata. */
     public WalOptions withMetadata(@Nullable Bytes value) {
         return new WalOptions(group, segmentBytes, maxBatchBytes, lowSpaceBytes, value, observer, clock);
     }
 
-    /** The same with somebody who hears what the log does, with durations by {@code time}. */
+    /** Returns a copy with an observer of the log's operations, whose durations {@code time} measures. */
     public WalOptions withObserver(StorageObserver value, Clock time) {
         return new WalOptions(group, segmentBytes, maxBatchBytes, lowSpaceBytes, metadata, value, time);
     }

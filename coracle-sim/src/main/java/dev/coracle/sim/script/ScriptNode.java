@@ -59,7 +59,7 @@ final class ScriptNode {
     /** While its answers are given: the entries are there. */
     private boolean answersFetches;
 
-    /** The same for the entries to be applied, which are read with the next Ready. */
+    /** Whether the entries to be applied have been fetched; the next Ready reads them. */
     private boolean hasFetchedToApply;
 
     /** The state after the entry that was applied last: the snapshot that this node sends. */
