@@ -12,6 +12,7 @@ import dev.coracle.StoppedMember;
 import dev.coracle.examples.ReleasedMemberTest.Sum;
 import dev.coracle.node.StorageException;
 import dev.coracle.rocksdb.RocksDbStateMachine;
+import dev.coracle.server.testing.Await;
 import dev.coracle.store.Compare;
 import dev.coracle.store.Hold;
 import dev.coracle.store.Keys;
