@@ -125,6 +125,7 @@ public enum Invariant {
     ROOM_SUFFICES,
     /**
      * A request whose application code hangs blocks at most one member. A request whose code throws stops no member.
+     * A query that ends its member's process costs two members at most, or one if its client repeats no lost queries.
      */
     HARM_STAYS_LOCAL
 }

@@ -436,7 +436,13 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
 
     /** Opens a client that knows the addresses of all hosts. It runs in a new process, on a host without a member. */
     public RaftClient<C, R> openClient() {
+        return openClient(true);
+    }
+
+    /** Like {@link #openClient()}, with a value for {@link RaftClient.Builder#repeatLostQueries}. */
+    public RaftClient<C, R> openClient(boolean repeatLostQueries) {
         return RaftClient.builder(commands, results)
+                .repeatLostQueries(repeatLostQueries)
                 .addresses(processes.addresses())
                 .open(processes.bootClient().world());
     }

@@ -25,7 +25,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends one request whose application code hangs or throws on every member that runs it, and checks
+ * Sends one request whose application code hangs, throws or ends the process on every member that runs it, and checks
  * {@link Invariant#HARM_STAYS_LOCAL}. This needs a healthy cluster, because a client that loses contact with a member
  * may rightly send the request to the next one.
  */
@@ -84,7 +84,11 @@ final class HarmfulRequest<C, R extends @Nullable Object> {
                 .toList();
         if (random.nextBoolean()) {
             members.forEach(member -> member.allowHarm(() -> {}));
-            query(leader);
+            if (random.nextInt(3) > 0) {
+                query(leader);
+            } else {
+                fatalQuery(random.nextBoolean());
+            }
         } else {
             boolean hangs = random.nextInt(3) > 0;
             members.forEach(member -> member.allowHarm(() -> {
@@ -139,6 +143,24 @@ final class HarmfulRequest<C, R extends @Nullable Object> {
                 "a query that hangs is not refused");
         require(behind.isDone() && !behind.isCompletedExceptionally(), "a query that only waited is not answered");
         requireWrite();
+        client.close();
+    }
+
+    private void fatalQuery(boolean repeatLostQueries) {
+        processes.note("a query ends the process wherever it runs");
+        RaftClient<Numbered<C>, Numbered<R>> client = cluster.openClient(repeatLostQueries);
+        CompletableFuture<?> fatal =
+                client.query(application.emptyQuery(host -> hang(Objects.requireNonNull(host.process()))), TIMEOUT);
+        for (int killed = 0; !fatal.isDone(); killed++) {
+            int before = killed;
+            processes.runUntil(() -> fatal.isDone() || hung.size() > before, TIMEOUT.multipliedBy(2));
+            require(fatal.isDone() || hung.size() > before, "a query that ends its member's process never ends");
+            if (hung.size() > before) {
+                processes.kill(operator.hostOf(hung.get(before)));
+            }
+        }
+        require(hung.size() <= (repeatLostQueries ? 2 : 1), "one query ends the members at " + hung);
+        require(fatal.isCompletedExceptionally(), "a query that ends its member's process is answered");
         client.close();
     }
 

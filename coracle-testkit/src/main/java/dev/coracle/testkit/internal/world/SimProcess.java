@@ -196,8 +196,9 @@ public final class SimProcess {
 
     /** Ends this process and all its threads at once, as a kill or a power cut does. */
     void end() {
-        endHarm();
+        // First, so that a call that hangs sends no reply when it returns.
         ended = true;
+        endHarm();
         agents.clear();
         List.copyOf(coroutines).forEach(Coroutine::kill);
         List<Runnable> actions = List.copyOf(atEnd);

@@ -428,7 +428,7 @@ public final class SimulatedNetwork {
             }
 
             private void respond(Runnable end) {
-                if (answered || !target.process.host().hasPower()) {
+                if (answered || target.process.hasEnded() || !target.process.host().hasPower()) {
                     return;
                 }
                 answered = true;
