@@ -24,9 +24,9 @@ import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** What the simulation reports about an application's state machine. */
+/** Checks that the simulation reports the mistakes of an application's state machine in a helpful way. */
 class ApplicationMistakesTest {
-    /** Toggles names in a set, with one mistake. Adding a name has a null result. */
+    /** A state machine that toggles names in a set, and makes the named mistake. Adding a name has a null result. */
     private record Names(String mistake, Set<String> names, Set<String> buffer)
             implements StateMachine<String, String> {
         Names(String mistake) {
@@ -98,7 +98,10 @@ class ApplicationMistakesTest {
         }
     }
 
-    /** One member restores another's late snapshot over an older state, and both continue. */
+    /**
+     * Returns the violation that is found when one member restores another's snapshot over an older state, and both
+     * continue.
+     */
     private static Violation violationOf(String mistake) throws IOException {
         StateMachineChecker<String, String> agreement = new StateMachineChecker<>(Codec.utf8(), Codec.utf8());
         agreement.diagnoseSnapshots();

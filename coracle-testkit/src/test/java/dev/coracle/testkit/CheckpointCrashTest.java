@@ -17,19 +17,22 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Ends a member with a machine on disk at each of its disk operations in turn. It must come back with all that was written. */
+/**
+ * Crashes a member whose state is on disk at each of its disk operations in turn. It must restart with all written
+ * data.
+ */
 @Tag("long")
 @Tag("background")
 class CheckpointCrashTest {
     private static final Duration PATIENCE = Duration.ofSeconds(20);
 
-    /** Commands of this size fill several segments, so that the log cannot stand in for a lost checkpoint. */
+    /** Commands of this size fill several segments, so that replaying the log cannot hide a lost checkpoint. */
     private static final String FILLER = "put filler " + "x".repeat(1_500);
 
     enum Act {
-        /** A sole member takes a checkpoint, and purges the one before. */
+        /** The only member takes a checkpoint, and purges the previous one. */
         SNAPSHOT,
-        /** A sole member starts from a checkpoint, with the remains of an unfinished one. */
+        /** The only member starts from a checkpoint, next to the remains of an unfinished one. */
         START,
         /** A follower receives a checkpoint, installs it, and purges its own. */
         RECEIVE,
@@ -38,19 +41,24 @@ class CheckpointCrashTest {
     }
 
     enum End {
-        /** Any of the unsynced changes survive. */
+        /** The power is cut, and a random part of the unsynced changes survives. */
         POWER_CUT,
-        /** None of them does. */
+        /** The power is cut, and all unsynced changes are lost. */
         POWER_CUT_LOSING_ALL,
-        /** The next process sees them, and the power is cut when it has started. */
+        /**
+         * The process is killed, so the next process sees the unsynced changes. The power is cut once that has started.
+         */
         KILL_THEN_POWER_CUT,
-        /** Only that operation fails. The member takes another checkpoint if it still runs, and then the power is cut. */
+        /**
+         * Only the chosen disk operation fails. The member takes another checkpoint if it still runs, and then the
+         * power is cut.
+         */
         ERROR_THEN_POWER_CUT
     }
 
     @ParameterizedTest
     @EnumSource
-    void nothingIsLost(Act act) throws IOException {
+    void aFailureAtAnyDiskOperationLosesNoWrite(Act act) throws IOException {
         for (End end : End.values()) {
             int operation = 1;
             while (isReached(act, end, operation)) {
@@ -69,7 +77,7 @@ class CheckpointCrashTest {
         }
     }
 
-    /** The same seed each time, so that all runs are alike up to their end. */
+    /** One run of a scenario. All runs use the same seed, so they are identical up to the injected failure. */
     private static final class Run implements AutoCloseable {
         private final SimulatedCluster<String, String> cluster = new SimulatedCluster<>(
                 1,

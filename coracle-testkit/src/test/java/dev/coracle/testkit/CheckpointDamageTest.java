@@ -19,7 +19,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Three members with machines on disk. One follower needs the leader's checkpoint, which has a fault. */
+/**
+ * Tests three members with their state on disk, when a follower needs the leader's checkpoint and that checkpoint is
+ * faulty.
+ */
 class CheckpointDamageTest {
     private static final Duration PATIENCE = Duration.ofSeconds(20);
 
@@ -125,7 +128,7 @@ class CheckpointDamageTest {
     }
 
     @Test
-    void aLeaderWithRotInUseStopsWhenTheFollowerHasCaughtUp() {
+    void aLeaderWithADamagedFileInUseStopsOnceTheFollowerHasCaughtUp() {
         rotTable(leader);
 
         awaitCatchUp();
@@ -136,7 +139,7 @@ class CheckpointDamageTest {
     }
 
     @Test
-    void twoOfThreeMembersWithRotGoOn() {
+    void theClusterSurvivesDamagedFilesOnTwoOfThreeMembers() {
         cluster.member(other).snapshot().join();
         cluster.run(SimulatedCluster.TICK);
         rotTable(leader);

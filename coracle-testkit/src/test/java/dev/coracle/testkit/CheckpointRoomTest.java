@@ -27,7 +27,7 @@ class CheckpointRoomTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
-    void itCatchesUpAndKeepsOneCheckpoint(int seed) {
+    void aMemberWithRoomForTwoCopiesCatchesUpAndKeepsOneCheckpoint(int seed) {
         try (SimulatedCluster<String, String> cluster = newCluster(seed)) {
             DiskMachines machines = start(cluster);
             int leader = cluster.leader();
@@ -35,7 +35,7 @@ class CheckpointRoomTest {
             int behind = (leader + 2) % 3;
             write(cluster, 20);
             cluster.member(behind).snapshot().join();
-            // Compactions may leave the checkpoint as a second copy.
+            // After compactions, the checkpoint may share no files with the state, and so be a second copy of it.
             write(cluster, 40);
             cluster.isolate(behind);
             write(cluster, 200);
@@ -69,7 +69,7 @@ class CheckpointRoomTest {
             cluster.internals().processes().host(behind).disk().setHardLinks(false);
             cluster.member(leader).propose("put filler " + "x".repeat(60_000)).join();
             cluster.member(behind).snapshot().join();
-            // Compactions drop the large value, but not from the copy.
+            // Compactions remove the large value from the state, but not from the checkpoint.
             write(cluster, 400);
             cluster.isolate(behind);
             write(cluster, 200);

@@ -28,12 +28,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Clients, snapshots and backups beside members that are frozen, cut off or slow. All times are simulated. */
+/** Tests clients, snapshots and backups while members are frozen, cut off or slow. All times are simulated. */
 class ClientFaultsTest {
     private static final Duration SECOND = Duration.ofSeconds(1);
     private static final Duration LONG = Duration.ofSeconds(60);
 
-    /** Holds the last command. */
+    /** A state machine that keeps the last command. */
     private static final class Register implements StateMachine<String, String> {
         private String value = "";
 
@@ -149,7 +149,7 @@ class ClientFaultsTest {
         assertSucceedsSoon(idle.propose("three"));
     }
 
-    /** Like the real transport, refuses a call while too many are open. */
+    /** A caller that, like the real transport, refuses a call while too many calls are open. */
     private record LimitedCaller(Caller caller, Semaphore places) implements Caller, World.Networks {
         @Override
         public CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout) {

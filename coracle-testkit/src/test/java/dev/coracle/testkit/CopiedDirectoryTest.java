@@ -23,14 +23,14 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** People copy directories, as backups and with whole machines. A copy must not run as the member whose directory it was. */
+/** Checks that a copy of a data directory, such as a backup or a cloned machine, cannot run as the original member. */
 class CopiedDirectoryTest {
     private static final Duration LONG = Duration.ofSeconds(20);
 
     private final SimulatedCluster<Long, Long> cluster =
             new SimulatedCluster<>(1, Sum::new, Codec.int64(), Codec.int64(), builder -> builder.segmentBytes(16_384));
 
-    /** A host that does not lead. */
+    /** The host of a follower. */
     private int follower;
 
     private static final class Sum implements StateMachine<Long, Long> {
@@ -90,7 +90,7 @@ class CopiedDirectoryTest {
         }
     }
 
-    /** The disk of a host whose member ends for it, and starts again. */
+    /** Stops the member on a host, copies its disk, and restarts the member. Returns the copy. */
     private SimDisk copyOfStopped(int host) {
         closeAndAwait(host);
         SimDisk copy = cluster.internals().processes().host(host).disk().copy();
@@ -119,7 +119,8 @@ class CopiedDirectoryTest {
         StopReason reason = cluster.stopReason(host);
         assertThat(reason.kind()).isEqualTo(StopReason.Kind.FAILED);
         if (reason.cause() instanceof Check.LostEntriesException) {
-            // The leader was faster, and told of entries that the copy has acknowledged and does not have.
+            // The copy stopped before it was refused: the leader told it of entries that the original had acknowledged
+            // and it lacks.
             return;
         }
         assertThat(reason.cause())
@@ -193,7 +194,7 @@ class CopiedDirectoryTest {
         requireRunning(original);
     }
 
-    /** The clone of the only voter leads, whatever the others think of it: they take nothing from it. */
+    /** The clone of the only voter elects itself whatever the others say, but they accept nothing from it. */
     @Test
     void aCloneThatCannotRecordItsStartIsRefused() {
         int clone = cluster.addHost();
@@ -256,7 +257,7 @@ class CopiedDirectoryTest {
     }
 
     @Test
-    void aMemberThatFailsAtEachStartIsLetInWhenItIsWell() {
+    void aMemberThatFailedManyStartsIsAdmittedOnceItIsRepaired() {
         for (int i = 0; i < 50; i++) {
             cluster.kill(follower);
             cluster.isolate(follower);
@@ -268,7 +269,7 @@ class CopiedDirectoryTest {
         restart(follower);
     }
 
-    /** Released versions neither write the file of starts nor tell any. */
+    /** Released versions neither record their starts in a file nor report them to their peers. */
     @Test
     void aMemberMayRunAReleasedVersionInBetween() {
         SimDisk disk = cluster.internals().processes().host(follower).disk();
@@ -304,7 +305,7 @@ class CopiedDirectoryTest {
     }
 
     @Test
-    void aFullDiskKeepsNobodyOut() {
+    void aFullDiskDoesNotGetAMemberRefusedAsACopy() {
         SimDisk disk = cluster.internals().processes().host(follower).disk();
         disk.setCapacity(disk.usedBytes());
         closeAndAwait(follower);

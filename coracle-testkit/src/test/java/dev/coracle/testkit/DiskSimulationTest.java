@@ -6,7 +6,7 @@ import dev.coracle.testkit.internal.nemesis.CheckpointFaults;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Worlds with machines on disk; {@code ./coracle simulate --disk} runs any others. */
+/** Runs a few seeds with state machines on disk. {@code ./coracle simulate --disk} runs any other seed. */
 class DiskSimulationTest {
     private static final int SEEDS = 6;
 

@@ -11,7 +11,10 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** From the end of the leader's process to the next acknowledged write, with the default election timeout of a second. */
+/**
+ * Measures the time from the end of the leader's process to the next acknowledged write, with an election timeout of
+ * one second.
+ */
 class FastFailoverTest {
     private static final Duration LONG = Duration.ofSeconds(60);
 

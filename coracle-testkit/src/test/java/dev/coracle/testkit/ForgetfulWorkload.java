@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.random.RandomGenerator;
 
-/** Counts commands, and forgets in a snapshot how many there were. */
+/** A workload with a bug: its state machine counts commands, but leaves the count out of its snapshots. */
 final class ForgetfulWorkload implements Workload<String, Long, ForgetfulWorkload.Forgetful> {
     static final class Forgetful implements StateMachine<String, Long> {
         private long count;

@@ -24,13 +24,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A restore or a recovery dies at each of its operations on the disk, and is repeated. */
+/** Interrupts a restore or a recovery at each of its disk operations, and checks that it can be repeated. */
 class InterruptedRestoreTest {
     private static final Path DATA = MemberFiles.DIRECTORY;
     private static final long NOW_MILLIS = 1_800_000_000_000L;
     private static final World REAL = World.real();
 
-    /** Of one member of three, with entries behind a snapshot. */
+    /** The disk of one of three members, with a snapshot and further entries after it. */
     private static SimDisk survivor;
 
     private static byte[] backup;
@@ -68,7 +68,7 @@ class InterruptedRestoreTest {
             cluster.member(0).propose(1L).join();
             survivor = cluster.internals().processes().host(0).disk().copy();
         }
-        // Where a store with small files can be named.
+        // Move the log to a path for which the test can configure a store with small files.
         survivor.process().rename(MemberFiles.LOG, DATA.resolve("log"));
         survivor.process().syncDirectory(DATA);
         try (StoppedMember member = open(survivor, 0)) {

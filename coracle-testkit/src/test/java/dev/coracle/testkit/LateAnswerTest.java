@@ -16,7 +16,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Questions that a state machine answers later. */
+/** Tests queries that a state machine answers asynchronously. */
 class LateAnswerTest {
     private static final Duration LONG = Duration.ofSeconds(30);
 
@@ -26,7 +26,7 @@ class LateAnswerTest {
     private RaftClient<Long, Long> client;
     private Duration lastTimeLeft = Duration.ZERO;
 
-    /** Leaves every answer to the test. */
+    /** A state machine whose answers the test completes itself. */
     private final class Waiting implements QueryableStateMachine<Long, Long> {
         @Override
         public Long apply(Long command) {

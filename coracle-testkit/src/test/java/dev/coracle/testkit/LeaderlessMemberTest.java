@@ -61,9 +61,9 @@ class LeaderlessMemberTest {
         }
     }
 
-    /** The warnings come less and less often, and name who is missing. */
+    /** The warnings come at growing intervals, and name the members that are missing. */
     @Test
-    void aMemberWithoutALeaderSaysSoNowAndThen() {
+    void aMemberWithoutALeaderWarnsAtGrowingIntervals() {
         Logger logger = (Logger) LoggerFactory.getLogger(Raft.class);
         Level before = logger.getLevel();
         logger.setLevel(Level.WARN);

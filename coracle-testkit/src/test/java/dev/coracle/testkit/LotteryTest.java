@@ -19,9 +19,9 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** The lottery of docs/guide/testing-your-state-machine.md, and that the guide shows it as it is. */
+/** Runs the lottery example of docs/guide/testing-your-state-machine.md, and checks that the guide shows this code. */
 class LotteryTest {
-    /** One of perhaps several of the same person. */
+    /** A lottery ticket. One person may own several. */
     static final class Ticket {
         final String owner;
 
@@ -30,7 +30,9 @@ class LotteryTest {
         }
     }
 
-    /** "buy NAME" gives the number of tickets in the drum, "draw" the owner of the one that is taken out. */
+    /**
+     * The command "buy NAME" returns the number of tickets in the drum. "draw" removes a ticket and returns its owner.
+     */
     static final class Lottery implements StateMachine<String, String> {
         private final Collection<Ticket> drum;
 
@@ -68,7 +70,7 @@ class LotteryTest {
         }
     }
 
-    /** Four people buy, and now and then somebody draws. */
+    /** A workload in which four people buy tickets, and a ticket is drawn now and then. */
     record LotteryWorkload(boolean ordered) implements Workload<String, String, Lottery> {
         @Override
         public Lottery newMachine() {
@@ -101,7 +103,7 @@ class LotteryTest {
     }
 
     @Test
-    void theOrderOfPurchaseDoesNot() {
+    void theOrderOfPurchaseIsTheSameOnAllMembers() {
         for (long seed = 1; seed <= 3; seed++) {
             assertThat(Simulation.of(() -> new LotteryWorkload(true)).run(seed).applied())
                     .isPositive();
@@ -109,7 +111,7 @@ class LotteryTest {
     }
 
     @Test
-    void aScenarioOfOnesOwn() {
+    void aCustomScenarioRunsInASimulatedCluster() {
         SimulatedCluster<String, String> cluster = new SimulatedCluster<>(
                 1, () -> new Lottery(new LinkedHashSet<>()), Codec.utf8(), Codec.utf8(), settings -> settings);
         for (int i = 0; i < 3; i++) {
@@ -133,7 +135,7 @@ class LotteryTest {
     void theGuideShowsThisCode() throws IOException {
         Path root = Path.of(System.getProperty("coracle.root"));
         List<String> guide = Files.readAllLines(root.resolve("docs/guide/testing-your-state-machine.md"));
-        // Before that is an example of another module.
+        // Skip the guide's first example, which belongs to another module.
         guide = guide.subList(guide.indexOf("## Clusters under faults"), guide.size());
         List<String> source = Files.readAllLines(
                         root.resolve("coracle-testkit/src/test/java/dev/coracle/testkit/LotteryTest.java"))

@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What people do to a cluster whose majority is well must not end it. */
+/** Checks that no membership change can stop a cluster whose majority is healthy. */
 class MembersComeAndGoTest {
     private static final Duration LONG = Duration.ofMinutes(2);
 
@@ -60,10 +60,10 @@ class MembersComeAndGoTest {
         }
     }
 
-    /** The member whose place the next one takes that joins, 0 for none. */
+    /** The id of the member that the next joiner replaces, or 0 for none. */
     private long replaces;
 
-    /** Whether the next one that joins stays a learner. */
+    /** Whether the next joiner stays a learner. */
     private boolean learner;
 
     private long seed = 1;
@@ -155,7 +155,7 @@ class MembersComeAndGoTest {
                 .extracting(Member::address)
                 .containsExactly(cluster.address(0), cluster.address(1), cluster.address(joiner));
         assertThat(roles(joiner)).doesNotContain(Member.Role.LEARNER);
-        // The new one is as good as the old one was: any of the three may go.
+        // The new member is a full voter, so the cluster survives the crash of any of the three.
         cluster.crash(0);
         assertThat(add(joiner, 1)).isEqualTo(2);
     }
@@ -178,9 +178,12 @@ class MembersComeAndGoTest {
         assertThat(add(2, 1)).isEqualTo(2);
     }
 
-    /** The one that stays may not know yet that the removal is committed, and nobody else votes any more. */
+    /**
+     * The remaining member may not know yet that the removal is committed, and no other member can vote for it any
+     * more.
+     */
     @Test
-    void whoStaysOfTwoLeadsAloneWheneverItCrashes() {
+    void theRemainingOneOfTwoMembersLeadsAloneWheneverItCrashes() {
         for (seed = 1; seed <= 20; seed++) {
             begin(2);
             int staying = cluster.leader();
@@ -205,7 +208,7 @@ class MembersComeAndGoTest {
         APPLY_HANGS
     }
 
-    /** Breaks a member of an idle cluster: it has stored all that is committed. */
+    /** Gives a member a defect while the cluster is idle, so the member has stored all committed entries. */
     private void breakIdle(int host, Defect defect) {
         cluster.run(Duration.ofSeconds(1));
         switch (defect) {
@@ -222,7 +225,7 @@ class MembersComeAndGoTest {
                         .setSlowMachine(Duration.ofDays(1_000).toNanos());
         }
         if (defect != Defect.DOWN) {
-            // A hang begins after the turn that the idle agent has planned already.
+            // Wait, because a hang takes effect only after the turn that the idle agent has already scheduled.
             cluster.run(Duration.ofSeconds(5));
         }
     }
@@ -314,7 +317,10 @@ class MembersComeAndGoTest {
         assertThat(asked.get()).as("the load has not ended").isLessThan(2_000);
     }
 
-    /** The leader is lost at each step in turn, and the member that goes has heard more than those that stay. */
+    /**
+     * Crashes the leader at each step of a removal in turn, while the leaving member has a longer log than those that
+     * stay.
+     */
     @ParameterizedTest
     @CsvSource({"4, false, 3", "3, true, 4"})
     void theRemainingMajoritySurvivesTheLeaderDuringARemoval(int voters, boolean exchange, int entries) {
@@ -438,7 +444,7 @@ class MembersComeAndGoTest {
     }
 
     @Test
-    void whoWasDemotedIsNotTakenForAJoinerThatGaveUp() {
+    void aDemotedMemberIsNotMistakenForAnAbandonedJoiner() {
         begin(2);
         int third = cluster.addHost();
         cluster.startJoining(third, List.of(0));
@@ -535,7 +541,7 @@ class MembersComeAndGoTest {
             cluster.crash(host);
             cluster.move(host);
         }
-        // Whom the second and the third know has gone; the first one names them anew.
+        // The second and third member know only the old addresses. The first member is given their new ones.
         cluster.startJoining(0, List.of(1, 2));
         cluster.startFounder(1, List.of());
         cluster.startFounder(2, List.of());
@@ -567,7 +573,7 @@ class MembersComeAndGoTest {
     }
 
     @Test
-    void whoWasRemovedWhileItWasDownHearsItFromThoseWhoCameLater() {
+    void aMemberRemovedWhileDownLearnsOfItFromNewerMembers() {
         begin(3);
         cluster.crash(2);
         done(member(0).remove(3));
@@ -582,7 +588,10 @@ class MembersComeAndGoTest {
         assertThat(cluster.stopReason(2).kind()).isEqualTo(StopReason.Kind.REMOVED);
     }
 
-    /** The first two must know then that they are three: two alone would wait for the one that is gone. */
+    /**
+     * After the power cut, the first two members must know of the third voter. Otherwise they would wait for the one
+     * that is gone.
+     */
     @Test
     void aNewVoterStandsInForAnotherWhenThePowerFailsRightAfter() {
         for (seed = 1; seed <= 20; seed++) {
@@ -650,7 +659,7 @@ class MembersComeAndGoTest {
         assertThat(acknowledged.get()).isGreaterThan(3_000);
     }
 
-    /** Adds one every 2 ms, by way of any member that runs. */
+    /** Proposes an increment every 2 ms, through any member that is running. */
     private void load(AtomicLong asked, AtomicLong acknowledged, int times) {
         if (times == 0) {
             return;

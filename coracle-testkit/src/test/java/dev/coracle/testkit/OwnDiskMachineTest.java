@@ -24,12 +24,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The testkit with an application's machine that keeps its state in real files. */
+/** Tests the testkit with an application's state machine that keeps its state in real files. */
 class OwnDiskMachineTest {
     private final Set<Journal> open = new HashSet<>();
     private final Set<Path> directories = new HashSet<>();
 
-    /** Lines that are appended to a file at each checkpoint, with one mistake or none. */
+    /** A state machine that appends its lines to a file at each checkpoint, and optionally makes one mistake. */
     private final class Journal implements DiskStateMachine<String, Integer> {
         private final String mistake;
         private List<String> lines;
@@ -62,7 +62,7 @@ class OwnDiskMachineTest {
                 flushed = lines.size();
             }
             Files.copy(file, Files.createDirectory(target).resolve("lines"));
-            // Equal states have unequal files.
+            // Make the files of equal states differ, as those of a real storage engine do.
             Files.writeString(target.resolve("identity"), UUID.randomUUID().toString());
         }
 

@@ -23,7 +23,7 @@ import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The testkit as an application uses it that has a state machine of its own: everything public, and that machine in its hands. */
+/** Uses the testkit as an application would: through the public API only, and with a state machine of its own. */
 class OwnStateMachineTest {
     private static final Duration LONG = Duration.ofSeconds(30);
 
@@ -80,7 +80,7 @@ class OwnStateMachineTest {
     }
 
     @Test
-    void everyMethodOfAMemberServesIt() throws Exception {
+    void everyMethodOfAMemberWorksWithAnApplicationsMachine() throws Exception {
         cluster.setDiary(diary::add);
         for (int i = 0; i < 3; i++) {
             assertThat(cluster.addHost()).isEqualTo(i);
@@ -130,7 +130,7 @@ class OwnStateMachineTest {
         assertThat(cluster.runUntil(() -> !cluster.isUp(fourth), LONG)).isTrue();
         assertThat(cluster.stopReason(fourth)).extracting(StopReason::kind).isEqualTo(StopReason.Kind.LEFT);
         first.remove(3).join();
-        // It follows, and hears of it a little later than the leader.
+        // This member is a follower, so it learns of the change a little later than the leader.
         assertThat(cluster.runUntil(() -> first.members().size() == 2, LONG)).isTrue();
         first.close();
         assertThat(first.stopped().join().kind()).isEqualTo(StopReason.Kind.CLOSED);
@@ -138,7 +138,7 @@ class OwnStateMachineTest {
     }
 
     @Test
-    void everyMethodOfTheClusterServesIt() {
+    void everyMethodOfTheClusterWorksWithAnApplicationsMachine() {
         cluster.addHost();
         assertThatThrownBy(() -> cluster.startFirst(0, 3))
                 .hasMessageStartingWith("host: 1 is none of the 1 that addHost");
@@ -189,9 +189,9 @@ class OwnStateMachineTest {
         assertThat(cluster.elections()).isGreaterThan(1);
     }
 
-    /** Nothing in a test may wait for ever: time passes only where the test lets it. */
+    /** A wait that can never end must fail, because simulated time passes only where the test lets it. */
     @Test
-    void waitingForWhatCannotComeIsRefused() {
+    void aWaitThatCanNeverEndThrows() {
         cluster.addHost();
         cluster.startFirst(0, 1);
         Raft<String, Void, GuestList> member = member(0);
@@ -205,7 +205,7 @@ class OwnStateMachineTest {
                 .hasMessageContaining("10.0.0.1:7000 has ended");
     }
 
-    /** What guests are there, in the words of {@link GuestList}. */
+    /** The model of a {@link GuestList}. Its state is the list of guests. */
     private record GuestModel() implements Model<List<String>, Object, Void> {
         @Override
         public List<String> initial() {
@@ -253,7 +253,7 @@ class OwnStateMachineTest {
         }
     }
 
-    /** Nothing is a result too: half of these worlds have sessions, which try until there is one. */
+    /** A null result must count as a result: half of these seeds use sessions, which retry until they get one. */
     @Test
     void commandsWithoutResultsAreSeenToBeDone() {
         for (long seed = 1; seed <= 4; seed++) {

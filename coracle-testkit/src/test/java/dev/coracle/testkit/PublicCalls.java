@@ -9,7 +9,9 @@ import java.util.stream.Stream;
 final class PublicCalls {
     private PublicCalls() {}
 
-    /** A list: an overload with as many parameters as another one shows as a call that is not made. */
+    /**
+     * Returns a list and not a set, so that two overloads with the same number of parameters show up as a missing call.
+     */
     static List<String> of(Class<?>... types) {
         return Stream.of(types)
                 .flatMap(type -> Stream.of(type.getMethods())

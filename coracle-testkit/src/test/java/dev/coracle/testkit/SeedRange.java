@@ -14,13 +14,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.slf4j.LoggerFactory;
 
-/** Runs seeds in two threads, each world in one of them. */
+/** Runs many seeds on two threads, and sums up their reports. */
 final class SeedRange {
     private static final int THREADS = 2;
 
     /**
-     * What happened in all worlds together; {@code failures} say how to run them again, {@code hashes} tell by its seed
-     * what happened in each.
+     * The totals of all runs. Each of the {@code failures} says how to repeat its run, and {@code hashes} has each
+     * seed's hash.
      */
     record Sum(
             long seeds,
@@ -34,7 +34,7 @@ final class SeedRange {
             SortedMap<Long, String> hashes,
             List<String> failures) {}
 
-    /** Tells what happened in a world. */
+    /** Returns a text that differs between any two runs that differ. */
     static String hash(SeedReport report) {
         return Long.toHexString(report.trace()) + " " + report.events();
     }
@@ -55,7 +55,7 @@ final class SeedRange {
         this.onDisk = onDisk;
     }
 
-    /** All from the first to the last. */
+    /** Runs the seeds from {@code first} to {@code last}, inclusive. */
     static Sum run(boolean onDisk, long first, long last) {
         AtomicLong next = new AtomicLong(first);
         return run(onDisk, () -> {
@@ -64,7 +64,7 @@ final class SeedRange {
         });
     }
 
-    /** Those that are given, until one is negative. */
+    /** Runs the seeds that {@code next} returns, until it returns a negative one. */
     static Sum run(boolean onDisk, LongSupplier next) {
         ((Logger) LoggerFactory.getLogger("dev.coracle")).setLevel(Level.OFF);
         SeedRange range = new SeedRange(onDisk);

@@ -16,11 +16,11 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A client of a cluster whose leaders crash and are cut off, and whose answers get lost. */
+/** Tests a remote client while leaders crash or are cut off, and answers get lost. */
 class SimulatedClientTest {
     private static final Duration LONG = Duration.ofSeconds(60);
 
-    /** The sum of all numbers. */
+    /** A state machine that adds up all its commands. */
     private static final class Sum implements StateMachine<Long, Long> {
         private long sum;
 
@@ -42,7 +42,7 @@ class SimulatedClientTest {
         }
     }
 
-    /** Disturbs the leader in one of several ways, and mends what was disturbed before. */
+    /** Repairs the previous fault, and injects a random new one into the leader. */
     private static void disturb(SimulatedCluster<Long, Long> cluster, SplittableRandom random) {
         cluster.mend();
         for (int host = 0; host < 3; host++) {
@@ -54,7 +54,7 @@ class SimulatedClientTest {
         if (leader >= 0) {
             switch (random.nextInt(3)) {
                 case 0 -> cluster.crash(leader);
-                // The client still reaches a leader that has lost the others.
+                // The client still reaches the leader, which has lost contact with the other members.
                 case 1 -> cluster.isolate(leader);
                 default -> cluster.pause(leader, Duration.ofMillis(random.nextInt(500)));
             }

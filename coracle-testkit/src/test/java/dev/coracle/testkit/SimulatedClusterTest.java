@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class SimulatedClusterTest {
     private static final Duration LONG = Duration.ofSeconds(30);
 
-    /** Lines, and how many there are. */
+    /** A state machine that collects lines, and returns their number. */
     private static final class Journal implements StateMachine<String, Long> {
         private final List<String> lines = new ArrayList<>();
 
@@ -106,7 +106,7 @@ class SimulatedClusterTest {
     }
 
     @Test
-    void aClusterLivesAndTheSameSeedGivesTheSameRun() {
+    void aClusterServesAndTheSameSeedGivesTheSameRun() {
         long first = script(7);
         assertThat(script(7)).isEqualTo(first);
         assertThat(script(8)).isNotEqualTo(first);
@@ -123,7 +123,7 @@ class SimulatedClusterTest {
             cluster.removeDirectory(victim);
             Raft<String, Long, ?> other = cluster.member((victim + 1) % 3);
             assertThat(other).isNotNull();
-            // Whether it is done is nobody's to know if the leader is the one that stops.
+            // The outcome of this command is unknown if the member that stops is the leader.
             var unused = other.propose("two");
             assertThat(cluster.runUntil(() -> !cluster.isUp(victim), LONG)).isTrue();
             assertThat(cluster.stopReason(victim))
@@ -132,7 +132,7 @@ class SimulatedClusterTest {
         }
     }
 
-    /** Its directory names the members of the time at which it asked to join, and its log is empty. */
+    /** The joiner's directory lists only the members from when it asked to join, and its log is empty. */
     @Test
     void aJoinerCanAnswerALeaderThatJoinedAfterIt() {
         SimulatedCluster<String, Long> cluster = cluster(9, 3);

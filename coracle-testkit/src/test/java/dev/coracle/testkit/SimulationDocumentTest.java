@@ -8,7 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/** That the guide counts the faults right. */
+/** Checks that the guide states the right number of faults. */
 class SimulationDocumentTest {
     @Test
     void theGuideSaysHowManyFaultsThereAre() throws IOException {

@@ -8,21 +8,21 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** As {@link SimulationTest}, with more seeds. {@code coracle simulate} runs any others. */
+/** Like {@link SimulationTest}, but with more seeds. {@code coracle simulate} runs any other seed. */
 @Tag("long")
 class SimulationLongTest {
     private static final int SEEDS = 2_000;
 
-    /** After how long no further one of the fixed seeds begins, on a slow machine. */
+    /** After this time no further seed is started, which limits the test on a slow machine. */
     private static final Duration FIXED = Duration.ofSeconds(Integer.getInteger("coracle.fixed.seconds", 90));
 
     @Test
-    void fixedSeeds() {
+    void clustersSurviveManySeeds() {
         run(false, FIXED.multipliedBy(2).dividedBy(3));
     }
 
     @Test
-    void fixedSeedsOnDisk() {
+    void clustersOnDiskSurviveManySeeds() {
         assertThat(run(true, FIXED.dividedBy(3)).faults().keySet()).containsAll(CheckpointFaults.ALL);
     }
 

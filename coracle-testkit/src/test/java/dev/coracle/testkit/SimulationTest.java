@@ -20,19 +20,19 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /**
- * Worlds by their seeds; {@code ./coracle simulate} runs any others.
+ * Runs the simulation for a fixed range of seeds. {@code ./coracle simulate} runs any other seed.
  *
- * <p>{@code -Dcoracle.hashes.write=FILE} writes down what happens in some of them to {@code FILE.simulation}, and {@code
- * -Dcoracle.hashes.compare=FILE} compares with what was written, perhaps on another JVM.
+ * <p>{@code -Dcoracle.hashes.write=FILE} writes the hashes of some runs to {@code FILE.simulation}.
+ * {@code -Dcoracle.hashes.compare=FILE} compares them with such a file, which another JVM may have written.
  */
 class SimulationTest {
     private static final Simulation<?, ?, ?> ALL = Simulation.ofRegisters();
-    /** Enough for every fault to happen. {@link SimulationLongTest} runs them all, and many more. */
+    /** Enough seeds for every fault to occur. {@link SimulationLongTest} runs these and many more. */
     private static final int SEEDS = Integer.getInteger("coracle.seeds", 25);
 
     private static final int HASHES = 20;
 
-    /** Why some public calls are no operations of the simulation. */
+    /** The API methods that the simulation does not call as operations, grouped by the reason. */
     private static final Map<String, List<String>> REASONS = Map.of(
             "returns what this process knows, and asks nobody",
             List.of(
@@ -68,7 +68,7 @@ class SimulationTest {
     }
 
     @Test
-    void clustersSurviveEverythingThatSeedsThinkOf() {
+    void clustersSurviveAllFaults() {
         assertThat(sum.failures()).isEmpty();
         assertThat(sum.done())
                 .as("most of what clients ask is done in spite of all")
@@ -111,7 +111,7 @@ class SimulationTest {
     }
 
     @Test
-    void withoutFaultsEverythingIsDone() {
+    void withoutFaultsNearlyAllOperationsSucceed() {
         SeedReport report = ALL.faults(Set.of()).hosts(3).run(5);
         assertThat(report.faults()).isEmpty();
         assertThat(report.done()).isGreaterThan(report.operations() * 9 / 10);
@@ -140,9 +140,9 @@ class SimulationTest {
         assertThat(ALL.run(9_106_776).operations()).isPositive();
     }
 
-    /** A machine that counts what its process has applied, which a restart forgets. */
+    /** The workload's state machine leaves its count out of snapshots, so some seeds fail. */
     @Test
-    void aSeedThatFailsIsMadeSmaller() {
+    void aFailingSeedIsShrunk() {
         Simulation<?, ?, ?> forgetful = Simulation.of(ForgetfulWorkload::new);
         Shrunk shrunk = forgetful.shrink(firstFailure(forgetful), 60);
         System.out.println("SimulationTest: " + shrunk);

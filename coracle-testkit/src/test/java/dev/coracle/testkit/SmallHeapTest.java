@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** A cluster with the settings that it has by itself, in a JVM with 256 MB of heap. */
+/** Checks that a cluster with the default settings runs in a JVM with 256 MB of heap. */
 class SmallHeapTest {
     private static final int HOSTS = 5;
     private static final String COMMAND = "x".repeat(1_000);
@@ -33,7 +33,7 @@ class SmallHeapTest {
         }
     }
 
-    /** The process with the small heap. */
+    /** Runs the cluster. The test starts this method in a JVM with a small heap. */
     public static void main(String[] arguments) {
         try (SimulatedCluster<String, Void> cluster =
                 new SimulatedCluster<>(1, GuestList::new, Codec.utf8(), Codec.nothing(), builder -> builder)) {

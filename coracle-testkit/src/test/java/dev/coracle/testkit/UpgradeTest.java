@@ -31,7 +31,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Upgrades and rollbacks of an application in which each command is the number of the version that it needs. */
+/**
+ * Tests upgrades and rollbacks of an application. Each of its commands is simply the number of the version that it
+ * needs.
+ */
 class UpgradeTest {
     private static final Duration LONG = Duration.ofMinutes(1);
 
@@ -61,11 +64,11 @@ class UpgradeTest {
         cluster.close();
     }
 
-    /** Starts members with these versions, of which the first leads. */
+    /** Starts one member with each of these versions, and makes the first member the leader. */
     private void begin(long seed, int... versions) {
         cluster = new SimulatedCluster<>(seed, () -> new Echo(installed), Codec.int64(), Codec.int64(), builder -> {
             int version = installed;
-            // An older member decodes a newer command, but does not know what it needs.
+            // An older member can decode a newer command, but does not know which version that command needs.
             return builder.segmentBytes(16_384)
                     .applicationVersion(version)
                     .commandLevel(command -> 2)
@@ -263,7 +266,9 @@ class UpgradeTest {
         assertStartRefused(1);
     }
 
-    /** The cluster fails the test if a member stops, as it does when it meets a version that it lacks. */
+    /**
+     * The simulated cluster fails this test if a member stops, which it does at an entry that needs a newer version.
+     */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void anOlderMemberThatRacesWithTheRaiseEitherPreventsItOrIsRefused(boolean joins) {

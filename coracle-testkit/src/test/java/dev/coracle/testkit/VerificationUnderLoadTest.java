@@ -52,7 +52,7 @@ class VerificationUnderLoadTest {
         cluster.after(Duration.ofMillis(5), () -> load(cluster));
     }
 
-    /** The cluster itself fails on a second pin. */
+    /** The simulated cluster fails this test if a member pins a second state while the first is still pinned. */
     @Test
     void verificationsAndConstantSnapshotsTakeTurns() {
         try (var cluster = start()) {

@@ -8,15 +8,16 @@ import java.util.Objects;
 import java.util.function.Predicate;
 
 /**
- * Judges small histories by trying all orders, without anything that makes it fast. Attempts are ordered one by one: the
- * first of an operation is applied, the others are answered with what it was answered.
+ * Checks small histories by trying all orders, without any optimization. Each attempt has its own position: the first
+ * attempt of an operation is applied, and the later ones get the same output.
  */
 final class BruteForce<S, I, O> {
     private final Model<S, I, O> model;
     private final Predicate<Operation<I, O>> isRequired;
 
     /**
-     * @param isRequired the completed operations that must be in the order; all others may be
+     * Creates a checker that must place the completed operations that {@code isRequired} accepts, and may place the
+     * others.
      */
     BruteForce(Model<S, I, O> model, Predicate<Operation<I, O>> isRequired) {
         this.model = model;

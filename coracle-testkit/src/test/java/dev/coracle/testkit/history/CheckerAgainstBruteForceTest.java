@@ -11,18 +11,18 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 
-/** The checker says of thousands of small histories what trying all orders says. */
+/** Checks that the checker agrees with a brute-force search on thousands of small histories. */
 class CheckerAgainstBruteForceTest {
     private static final int HISTORIES = 2_000;
     private static final long SEED = 20_260_101;
 
     @Test
-    void registers() {
+    void theCheckerAgreesOnRegisters() {
         agree(new Register<Integer>(), RandomInputs::register, random -> Register.read());
     }
 
     @Test
-    void maps() {
+    void theCheckerAgreesOnMaps() {
         agree(
                 new KeyValueMap<Integer, Integer>(),
                 random -> new KeyValueMap.Input<>(random.nextInt(2), RandomInputs.register(random)),
@@ -30,21 +30,21 @@ class CheckerAgainstBruteForceTest {
     }
 
     @Test
-    void counters() {
+    void theCheckerAgreesOnCounters() {
         agree(new Counter(), RandomInputs::counter, random -> Counter.read());
     }
 
     @Test
-    void lists() {
+    void theCheckerAgreesOnLists() {
         agree(
                 new AppendOnlyList<Integer>(),
                 random -> random.nextInt(3) == 0 ? AppendOnlyList.read() : AppendOnlyList.append(random.nextInt(3)),
                 random -> AppendOnlyList.read());
     }
 
-    /** What a model says to make the search faster does not make it right or wrong. */
+    /** The hints with which a model speeds up the search must not change any verdict. */
     @Test
-    void modelsThatSayOnlyWhatTheyMust() {
+    void theCheckerAgreesOnModelsWithoutHints() {
         Register<Integer> register = new Register<>();
         Model<Integer, Register.Input<Integer>, Object> plain = new Model<>() {
             @Override

@@ -9,7 +9,7 @@ class HistoryTest {
     private final History<String, String> history = new History<>();
 
     @Test
-    void whatIsRecordedIsThere() {
+    void recordedOperationsAreListed() {
         int first = history.invoke("c1", "a", 1);
         int second = history.invokeStale("c2", "n1", "b", 2);
         int third = history.retry(first, 3);
@@ -23,7 +23,7 @@ class HistoryTest {
     }
 
     @Test
-    void aRetryOfARetryIsOneOfTheFirst() {
+    void aRetryOfARetryBelongsToTheFirstAttempt() {
         int first = history.invoke("c1", "a", 1);
         int third = history.retry(history.retry(first, 2), 3);
         assertThat(history.operations().get(third).firstAttempt()).isEqualTo(first);

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Histories of which everybody knows whether they are right, and what is said of those that are not. */
+/** Tests the checker's verdicts and explanations on well-known examples of right and wrong histories. */
 class KnownHistoriesTest {
     private final History<Register.Input<Integer>, Object> register = new History<>();
     private final History<Counter.Input, Long> counter = new History<>();
@@ -160,7 +160,7 @@ class KnownHistoriesTest {
     }
 
     @Test
-    void whatCertainlyFailedIsNotSeen() {
+    void aFailedOperationMustHaveNoEffect() {
         write("c1", 1, 10, 20);
         register.failed(register.invoke("c2", Register.write(9), 30), 40);
         read("c3", 9, 50, 60);
@@ -279,7 +279,7 @@ class KnownHistoriesTest {
     }
 
     @Test
-    void aStaleReadShowsNothingThatWasNever() {
+    void aStaleReadShowsNoStateThatNeverExisted() {
         write("c1", 1, 10, 20);
         register.failed(register.invoke("c1", Register.write(2), 30), 40);
         stale("c2", "n2", 2, 50, 60);

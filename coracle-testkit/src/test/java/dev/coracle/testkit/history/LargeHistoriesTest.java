@@ -7,7 +7,9 @@ import java.util.Random;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
-/** What histories cost: counted in configurations, which does not depend on the machine. */
+/**
+ * Tests the cost of checking large histories. Cost is counted in search states, which does not depend on the machine.
+ */
 class LargeHistoriesTest {
     private static final int OPERATIONS = 10_000;
     private static final int CLIENTS = 20;
@@ -33,7 +35,7 @@ class LargeHistoriesTest {
     }
 
     @Test
-    void twentyClientsOnOneRegister() {
+    void twentyClientsOnOneRegisterAreCheckedWithinTheLimit() {
         Function<Random, Register.Input<Integer>> inputs =
                 random -> random.nextBoolean() ? Register.read() : Register.write(lastValue++);
         RandomHistory<Integer, Register.Input<Integer>, Object> histories =
@@ -44,7 +46,7 @@ class LargeHistoriesTest {
     }
 
     @Test
-    void twentyClientsOnOneCounter() {
+    void twentyClientsOnOneCounterAreCheckedWithinTheLimit() {
         RandomHistory<Long, Counter.Input, Long> histories =
                 crowded(new Counter(), RandomInputs::counter, random -> Counter.read());
         CheckResult<?, ?> result = LinearizabilityChecker.check(new Counter(), histories.next(2_000));
@@ -53,7 +55,7 @@ class LargeHistoriesTest {
     }
 
     @Test
-    void twentyClientsOnOneList() {
+    void twentyClientsOnOneListAreCheckedWithinTheLimit() {
         Function<Random, AppendOnlyList.Input<Integer>> inputs =
                 random -> random.nextBoolean() ? AppendOnlyList.read() : AppendOnlyList.append(lastValue++);
         RandomHistory<List<Integer>, AppendOnlyList.Input<Integer>, List<Integer>> histories =

@@ -11,8 +11,9 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
- * Makes histories by running a model: every operation takes effect at one moment between its call and its end, or later or
- * never if its outcome is unknown, and is answered with what the model said then. They are right by construction.
+ * Generates histories that are linearizable by construction. Each operation is applied to a model at one moment between
+ * its call and its end, and gets the model's output. An operation with an unknown outcome may be applied later or
+ * never.
  */
 final class RandomHistory<S, I, O> {
     private final Model<S, I, O> model;
@@ -36,7 +37,7 @@ final class RandomHistory<S, I, O> {
         this.reads = reads;
     }
 
-    /** What will be recorded of one operation, or of one attempt. */
+    /** The times and outcome that will be recorded for one attempt of an operation. */
     private final class Planned {
         int client;
         I input;
@@ -45,7 +46,7 @@ final class RandomHistory<S, I, O> {
         long call;
         long end;
         Outcome outcome;
-        /** When it takes effect; never if it is negative. */
+        /** The time at which the operation takes effect; negative if it never does. */
         double moment;
 
         int id;
@@ -57,7 +58,7 @@ final class RandomHistory<S, I, O> {
         return record(plan(operations), (planned, output) -> output);
     }
 
-    /** A history in which one answer is that of another operation: mostly wrong. */
+    /** Returns a history in which one operation has the output of another, which usually makes the history wrong. */
     History<I, O> nextSpoilt(int operations) {
         List<Planned> all = plan(operations);
         for (int attempt = 0; attempt < 100; attempt++) {
@@ -103,7 +104,7 @@ final class RandomHistory<S, I, O> {
                 planned.outcome = Outcome.FAILED;
                 planned.moment = -1;
             }
-            // Also after an answer, which may have been lost on its way to whoever retries.
+            // Answered operations are retried too, because the answer may not have reached the client that retries.
             double again = planned.outcome == Outcome.UNKNOWN ? 5 * retried : retried;
             if (planned.replica == null && random.nextDouble() < again) {
                 mayRetry.put(client, planned);

@@ -2,7 +2,7 @@ package dev.coracle.testkit.history;
 
 import java.util.Random;
 
-/** Inputs over few values, so that operations get in each other's way. */
+/** Generates inputs from a few values only, so that operations conflict often. */
 final class RandomInputs {
     private RandomInputs() {}
 

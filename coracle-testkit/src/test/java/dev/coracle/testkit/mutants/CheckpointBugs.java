@@ -4,7 +4,7 @@ import dev.coracle.contracts.mutants.Mutant;
 import dev.coracle.testkit.Invariant;
 import java.util.List;
 
-/** The bugs that are planted in the checkpoints of machines on disk. The rule of each is the invariant that must find it. */
+/** The bugs that are planted in the code for checkpoints. Each bug's rule names the invariant that must find it. */
 final class CheckpointBugs {
     static final List<Mutant> ALL = List.of(
             bug(

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** Shows on one bug that planting and finding work; {@link HarnessBugsTest} plants them all. */
+/** Checks with one bug that planting and finding bugs works. {@link HarnessBugsTest} plants all of them. */
 class HarnessBugsMachineryTest {
     @BeforeAll
     static void quiet() {
@@ -30,7 +30,7 @@ class HarnessBugsMachineryTest {
     }
 
     @Test
-    void eachBugHasItsPlaceAndItsName() {
+    void eachBugCanBePlantedAndHasAUniqueName() {
         Set<String> names = new HashSet<>();
         for (List<Mutant> list : List.of(HarnessBugs.ALL, HarnessBugs.ELUSIVE, StoreBugs.ALL, CheckpointBugs.ALL)) {
             for (Mutant mutant : list) {

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.TestFactory;
 import org.slf4j.LoggerFactory;
 
 /**
- * Plants the bugs of a list below the simulated clusters and runs seeds until one shows each. What they found is written to
+ * Plants each of the {@link HarnessBugs}, and runs seeds until one finds it. The results go to
  * {@code target/harness-bugs.md}.
  */
 @Tag("long")
@@ -38,16 +38,16 @@ import org.slf4j.LoggerFactory;
 class HarnessBugsTest {
     private static final int CONTROL_SEEDS = 10;
 
-    /** A bug that makes a world run for ever fails after this long; its thread is lost. */
+    /** A bug that makes a run endless fails the test after this time. The run's thread is abandoned. */
     private static final long LIMIT_MINUTES = 15;
 
-    /** Whether those are hunted instead that were never found. */
+    /** Whether to hunt the bugs that no seed has found so far, instead of the usual ones. */
     private static final boolean ELUSIVE = Boolean.getBoolean("coracle.harness.elusive");
 
-    /** How many seeds a bug may survive; those of the list were found within 100. */
+    /** How many seeds may pass before a bug must be found. The usual bugs are found within 100. */
     private static final int SEEDS = Integer.getInteger("coracle.harness.seeds", ELUSIVE ? 2_000 : 200);
 
-    /** Only the bugs are planted whose names contain a match. */
+    /** Only bugs whose names contain a match of this pattern are planted. */
     private static final Pattern ONLY = Pattern.compile(System.getProperty("coracle.harness.only", ""));
 
     private static final List<Mutant> BUGS = (ELUSIVE ? HarnessBugs.ELUSIVE : HarnessBugs.ALL)
@@ -80,7 +80,7 @@ class HarnessBugsTest {
         threads.shutdownNow();
     }
 
-    /** Else it would say nothing that something is found with a bug. */
+    /** The control: finding a planted bug means nothing if the unchanged code fails too. */
     @Test
     void withoutABugNothingIsFound() throws Throwable {
         assertThat(resultOf(control)).isEmpty();

@@ -11,7 +11,10 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Runs seeds over a copy of the project with a bug in it, in their order, until one shows it. Bugs in the store and in checkpoints are hunted by their own simulations. */
+/**
+ * Plants a bug in a copy of the project, and runs seeds in order until one finds it. Bugs in the store and in
+ * checkpoints are hunted by their own simulations.
+ */
 final class HarnessHunt {
     private static final List<Path> FOLDERS = Stream.concat(
                     ProjectCopy.mainClasses(
@@ -23,25 +26,28 @@ final class HarnessHunt {
     private HarnessHunt() {}
 
     /**
-     * What shows a bug.
+     * How a planted bug was found.
      *
      * @param invariant the invariant that was broken
-     * @param seed in the world of which seed, from 1 on
+     * @param seed the seed that broke it, counted from 1
      */
     record Found(String invariant, long seed) {}
 
-    /** The first seed that shows a bug; empty if none of so many does. */
+    /** Returns the first seed that finds a bug, or empty if none of the first {@code seeds} does. */
     static Optional<Found> after(Mutant mutant, int seeds) throws Exception {
         return search(Map.of(mutant.file(), mutant.plantIn(ProjectCopy.source(mutant.file()))), seeds, any -> true);
     }
 
-    /** The first seed in which a bug breaks the invariant that is its rule. Earlier seeds may show it in other ways. */
+    /**
+     * Returns the first seed in which a bug breaks the invariant that its rule names. Earlier seeds may break other
+     * invariants.
+     */
     static Optional<Found> byItsRule(Mutant mutant, int seeds) throws Exception {
         return search(
                 Map.of(mutant.file(), mutant.plantIn(ProjectCopy.source(mutant.file()))), seeds, mutant.rule()::equals);
     }
 
-    /** The same without a bug, with these files compiled anew. */
+    /** Recompiles these files without a bug, and returns the first seed that fails nevertheless. */
     static Optional<Found> withoutABug(Set<String> files, int seeds) throws Exception {
         Map<String, String> sources = new TreeMap<>();
         for (String file : files) {
@@ -68,7 +74,10 @@ final class HarnessHunt {
         }
     }
 
-    /** What was seen without the changed classes, was seen of others. */
+    /**
+     * Fails unless the runs have loaded the recompiled classes. Otherwise their result says nothing about those
+     * classes.
+     */
     private static void requireLoaded(ProjectCopy copy, Set<String> files) {
         for (String file : files) {
             if (!copy.hasLoadedChanged(ProjectCopy.className(file))) {

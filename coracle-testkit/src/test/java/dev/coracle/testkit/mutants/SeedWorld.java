@@ -4,11 +4,13 @@ import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.Simulation;
 import dev.coracle.testkit.Violation;
 
-/** Called within a copy of the project: what its caller cannot say with types of the JDK alone. */
+/**
+ * Runs inside a copy of the project, which has its own class loader. Its methods therefore use only types of the JDK.
+ */
 public final class SeedWorld {
     private SeedWorld() {}
 
-    /** Runs the world of a seed; the invariant that does not hold, or an empty text. */
+    /** Runs one seed, and returns the name of the broken invariant, or the empty string if none is broken. */
     public static String run(long seed, String kind) {
         try {
             Simulation<?, ?, ?> simulation = switch (kind) {

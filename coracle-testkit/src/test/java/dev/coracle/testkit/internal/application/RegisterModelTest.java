@@ -17,7 +17,7 @@ class RegisterModelTest {
 
     private final RegisterModel model = new RegisterModel();
 
-    /** And what the model says to make a search shorter holds of everything that the machine does. */
+    /** Also checks that the model's hints for the search are true of every step of the state machine. */
     @Test
     void theModelDoesWhatTheMachineDoes() {
         for (String key : List.of("r", "l", "c")) {

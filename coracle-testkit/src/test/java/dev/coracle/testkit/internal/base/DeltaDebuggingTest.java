@@ -30,25 +30,25 @@ class DeltaDebuggingTest {
     }
 
     @Test
-    void onlyWhatIsNeededIsLeft() {
+    void onlyTheNumbersNeededForTheFailureRemain() {
         BitSet needed = of(3, 57, 91);
         assertThat(DeltaDebugging.minimize(upTo(100), set -> contains(set, needed)))
                 .isEqualTo(needed);
     }
 
     @Test
-    void nothingIsLeftOfWhatFailsByItself() {
+    void theResultIsEmptyIfTheEmptySetFails() {
         assertThat(DeltaDebugging.minimize(upTo(100), set -> true).isEmpty()).isTrue();
         assertThat(DeltaDebugging.minimize(new BitSet(), set -> true).isEmpty()).isTrue();
     }
 
     @Test
-    void allIsLeftWhereNobodyMayLookAgain() {
+    void allNumbersRemainIfNoSubsetFails() {
         assertThat(DeltaDebugging.minimize(upTo(10), set -> false)).isEqualTo(upTo(10));
     }
 
     @Test
-    void numbersAreReadAsTheyAreWritten() {
+    void aPlanParsesTheNumbersThatItFormats() {
         assertThat(Plan.format(of(1, 2, 3, 7, 9, 10))).isEqualTo("1-3,7,9-10");
         assertThat(Plan.parse("faults", "1-3,7,9-10")).isEqualTo(of(1, 2, 3, 7, 9, 10));
         assertThat(Plan.parse("faults", "")).isEqualTo(new BitSet());
@@ -57,7 +57,7 @@ class DeltaDebuggingTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"x", "3-1", "-1", "1,,2", "1-", "9999999"})
-    void whatIsNoNumberIsRefusedByName(String text) {
+    void aPlanRefusesMalformedNumbersAndNamesTheField(String text) {
         assertThatThrownBy(() -> Plan.parse("faults", text))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageStartingWith("faults: ");

@@ -45,7 +45,7 @@ class DurableLogTest {
     }
 
     @Test
-    void itHasWhatWasSyncedAndNoMore() throws Exception {
+    void onlySyncedEntriesAreRead() throws Exception {
         WalLogStore store = open();
         store.append(0, new HardState(1, 2, 0), entries(1, 1, 3));
         log.refresh();
@@ -60,7 +60,7 @@ class DurableLogTest {
     }
 
     @Test
-    void itGoesOnInTheNextSegmentAndTakesWhatIsReplaced() throws Exception {
+    void readingContinuesInTheNextSegmentAndFollowsOverwrittenEntries() throws Exception {
         WalLogStore store = open();
         for (long index = 1; index <= 300; index += 10) {
             store.append(0, new HardState(1, 2, index - 1), entries(1, index, index + 9));
@@ -84,7 +84,7 @@ class DurableLogTest {
     }
 
     @Test
-    void aReceivedSnapshotIsWhereTheLogBegins() throws Exception {
+    void theLogBeginsAtAReceivedSnapshot() throws Exception {
         WalLogStore store = open();
         store.append(0, new HardState(1, 2, 0), entries(1, 1, 3));
         store.appendSnapshot(0, new SnapshotMetadata(50, 2, ConfState.EMPTY));
@@ -98,7 +98,7 @@ class DurableLogTest {
     }
 
     @Test
-    void itKnowsWhetherTheLogWasClosedWhereItEnds() throws Exception {
+    void aCleanCloseAtTheEndOfTheLogIsRecognized() throws Exception {
         WalLogStore store = open();
         store.append(0, new HardState(1, 2, 0), entries(1, 1, 3));
         store.sync();
@@ -110,7 +110,7 @@ class DurableLogTest {
     }
 
     @Test
-    void behindACrashItReadsNothingMore() throws Exception {
+    void nothingIsReadAfterACrash() throws Exception {
         WalLogStore store = open();
         store.append(0, new HardState(1, 2, 0), entries(1, 1, 3));
         store.sync();

@@ -12,7 +12,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class OperatorTest {
-    /** Otherwise a trial of the {@link AvailabilityCheck} would do without a voter that it needs, and blame the cluster. */
+    /** Otherwise an {@link AvailabilityCheck} would leave out a voter that it needs, and blame the cluster. */
     @Test
     void aLostDiskDoesNotCountAgainstTheMemberThatJoinsInItsPlace() {
         Processes processes = new Processes(1);
