@@ -6,8 +6,8 @@ import dev.coracle.testkit.internal.world.Processes;
 import java.time.Duration;
 
 /**
- * A {@link Store} whose members run in a {@link SimulatedCluster}. Use it from one thread only. While that thread blocks
- * in a call of a store, simulated time passes. Requests time out after one second.
+ * A {@link Store} whose members run in a {@link SimulatedCluster}. Use it from one thread only. While that thread
+ * blocks in a call of a store, simulated time passes. Requests time out after one second.
  *
  * <pre>{@code
  * try (SimulatedStore world = new SimulatedStore(seed, 3, Duration.ofSeconds(10))) {

@@ -323,7 +323,9 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
                             }));
         }
 
-        /** Wraps a callback so that it is ignored if the client has given up the try with the number {@code tryNumber}. */
+        /**
+         * Wraps a callback so that it is ignored if the client has given up the try with the number {@code tryNumber}.
+         */
         private <T> Consumer<T> ifLatest(int tryNumber, Consumer<T> next) {
             return outcome -> {
                 if (tryNumber == tries) {

@@ -189,7 +189,9 @@ public final class Host {
         return !powerIsOff;
     }
 
-    /** Completes a power cut that happened during the step that {@code stepped} has just taken, by crashing the host. */
+    /**
+     * Completes a power cut that happened during the step that {@code stepped} has just taken, by crashing the host.
+     */
     void afterTurn(SimProcess stepped) {
         if (powerIsOff && stepped == process) {
             crash();
