@@ -29,6 +29,8 @@ import java.util.List;
  * @param applicationVersion its {@link RaftBuilder#applicationVersion}
  * @param transfers the snapshots that it is sending; empty if its version does not say
  * @param onDisk whether its machine is a {@link DiskStateMachine}
+ * @param heap that of its process; {@link Heap#UNKNOWN} if its version does not say
+ * @param sessionBytes the results that it keeps on the heap for client sessions; 0 if its version does not say
  */
 public record MemberReport(
         Member member,
@@ -48,7 +50,9 @@ public record MemberReport(
         int level,
         int applicationVersion,
         List<SnapshotTransfer> transfers,
-        boolean onDisk) {
+        boolean onDisk,
+        Heap heap,
+        long sessionBytes) {
 
     /** Copies the lists. */
     public MemberReport {
@@ -56,7 +60,7 @@ public record MemberReport(
         transfers = List.copyOf(transfers);
     }
 
-    /** A report without the flag for the disk, which level 4 stands for. */
+    /** A report without the heap, and without the flag for the disk, which level 4 stands for. */
     public MemberReport(
             Member member,
             String silence,
@@ -93,7 +97,9 @@ public record MemberReport(
                 level,
                 applicationVersion,
                 transfers,
-                level == Version.STATED_ON_DISK);
+                level == Version.STATED_ON_DISK,
+                Heap.UNKNOWN,
+                0);
     }
 
     /** A report without transfers. */

@@ -1,6 +1,7 @@
 package dev.coracle.internal.status;
 
 import dev.coracle.Caller;
+import dev.coracle.Heap;
 import dev.coracle.Member;
 import dev.coracle.MemberReport;
 import dev.coracle.RaftStatus;
@@ -78,7 +79,9 @@ public final class StatusCall {
             Version stated,
             Duration leaderFor,
             long usableBytes,
-            List<SnapshotTransfer> transfers) {
+            List<SnapshotTransfer> transfers,
+            Heap heap,
+            long sessionBytes) {
         return new MemberReport(
                 member,
                 "",
@@ -97,7 +100,9 @@ public final class StatusCall {
                 stated.level(),
                 stated.application(),
                 transfers,
-                stated.onDisk());
+                stated.onDisk(),
+                heap,
+                sessionBytes);
     }
 
     /** Encodes a report without its member, which the requester already knows. */
@@ -129,6 +134,11 @@ public final class StatusCall {
                     .int64(transfer.totalBytes());
         }
         stated.writeLevel(out);
+        Heap heap = report.heap();
+        out.int64(heap.maxBytes())
+                .bool(heap.compressedReferences())
+                .int64(heap.regionBytes())
+                .int64(report.sessionBytes());
         return out.toByteArray();
     }
 
@@ -166,6 +176,12 @@ public final class StatusCall {
                     in.int64("receiver"), in.int64("index"), in.int64("sentBytes"), in.int64("totalBytes")));
         }
         stated = stated.readLevel(in);
+        Heap heap = Heap.UNKNOWN;
+        long sessionBytes = 0;
+        if (in.hasMore()) {
+            heap = new Heap(in.int64("heapBytes"), in.bool("compressedReferences"), in.int64("regionBytes"));
+            sessionBytes = in.int64("sessionBytes");
+        }
         return new MemberReport(
                 member,
                 "",
@@ -184,6 +200,8 @@ public final class StatusCall {
                 stated.level(),
                 stated.application(),
                 transfers,
-                stated.onDisk());
+                stated.onDisk(),
+                heap,
+                sessionBytes);
     }
 }

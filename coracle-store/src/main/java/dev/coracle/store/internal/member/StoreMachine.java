@@ -5,7 +5,10 @@ import dev.coracle.CommandRefusedException;
 import dev.coracle.EntryInfo;
 import dev.coracle.QueryableStateMachine;
 import dev.coracle.RaftBuilder;
+import dev.coracle.WarningSource;
 import dev.coracle.node.Clock;
+import dev.coracle.store.StoreCapacity;
+import dev.coracle.store.StoreException;
 import dev.coracle.store.internal.client.Cluster;
 import dev.coracle.store.internal.model.Reply;
 import dev.coracle.store.internal.model.Request;
@@ -15,18 +18,25 @@ import dev.coracle.store.internal.wire.SnapshotFormat;
 import dev.coracle.store.internal.wire.Wire;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** The store's state machine: it holds the newest {@link State}, and tells the member's timers and waiters of changes. */
-public final class StoreMachine implements QueryableStateMachine<Request, Reply> {
+public final class StoreMachine implements QueryableStateMachine<Request, Reply>, WarningSource {
     private final LeaseTimer leases;
     private final Waiters waiters;
     private final ChangeFeed feed;
+    private final EarlierStates earlier;
+    private final GrowthGate gate;
 
     /** Written by the applier thread, after the waiters have it: a machine that is ready has waiters of its cluster. */
     private volatile State state = State.empty();
+
+    /** Whether the limit has refused a command, and neither it nor the store's size has changed since. */
+    private volatile boolean limitRefused;
 
     /** This member's cluster, and what answers for it. Both are set once, when the member has started. */
     private volatile long clusterId;
@@ -37,6 +47,8 @@ public final class StoreMachine implements QueryableStateMachine<Request, Reply>
         leases = new LeaseTimer(clock);
         waiters = new Waiters(state);
         feed = new ChangeFeed(state, clock.nanoTime());
+        earlier = new EarlierStates(clock);
+        gate = new GrowthGate(earlier);
     }
 
     /** Sets what a member of a store must have, whatever the application has set. */
@@ -71,6 +83,25 @@ public final class StoreMachine implements QueryableStateMachine<Request, Reply>
         return waiters;
     }
 
+    GrowthGate gate() {
+        return gate;
+    }
+
+    Fullness fullness() {
+        State newest = state;
+        return new Fullness(newest, gate.tightest(newest), limitRefused);
+    }
+
+    /** How much more the store takes, as far as this member knows. */
+    public StoreCapacity capacity() {
+        return fullness().capacity();
+    }
+
+    @Override
+    public List<String> warnings() {
+        return fullness().warnings();
+    }
+
     /** Whether revisions can be handed out. In a restored cluster they would repeat before its {@link Request.Begin}. */
     public boolean isReady() {
         long cluster = clusterId;
@@ -84,6 +115,7 @@ public final class StoreMachine implements QueryableStateMachine<Request, Reply>
         if (request instanceof Request.Begin begin ? clusterId == 0 || begin.clusterId() != clusterId : !isReady()) {
             throw new CommandRefusedException(Cluster.STARTING);
         }
+        gate.admit(request, state);
     }
 
     private static CommandRefusedException refusal(Request.Partial partial) {
@@ -121,7 +153,15 @@ public final class StoreMachine implements QueryableStateMachine<Request, Reply>
             waiters.replace(after);
             feed.replace(after);
         }
+        earlier.advance(before.history(), after.history());
+        if (transition.reply() instanceof Reply.Refused refused && refused.kind() == StoreException.Kind.FULL) {
+            limitRefused = true;
+        } else if (limitRefused) {
+            limitRefused =
+                    after.liveBytes() == before.liveBytes() && after.limits().equals(before.limits());
+        }
         state = after;
+        gate.applied(request);
         return transition.reply();
     }
 
@@ -145,7 +185,18 @@ public final class StoreMachine implements QueryableStateMachine<Request, Reply>
     @Override
     public PinnedState snapshot() {
         State pinned = state;
-        return out -> SnapshotFormat.write(pinned, out);
+        earlier.pin(pinned);
+        return new PinnedState() {
+            @Override
+            public void writeTo(OutputStream out) throws IOException {
+                SnapshotFormat.write(pinned, out);
+            }
+
+            @Override
+            public void close() {
+                earlier.pin(null);
+            }
+        };
     }
 
     @Override
@@ -154,6 +205,7 @@ public final class StoreMachine implements QueryableStateMachine<Request, Reply>
         leases.restart(restored);
         waiters.replace(restored);
         feed.replace(restored);
+        limitRefused = false;
         state = restored;
     }
 }

@@ -121,7 +121,8 @@ public final class History {
 
     /** What an earlier version of this history keeps on a heap beside this one, roughly and at most. */
     public long droppedSince(History earlier) {
-        return earlier.first.atMost() + revisions[0].sum().minus(earlier.revisions[0].sum()).atMost();
+        long dropped = revisions[0].sum().minus(earlier.revisions[0].sum()).atMost();
+        return dropped <= 0 ? 0 : earlier.first.atMost() + dropped;
     }
 
     private Footprint after(Revision revision) {

@@ -1,0 +1,66 @@
+package dev.coracle.store.internal.member;
+
+import dev.coracle.store.StoreCapacity;
+import dev.coracle.store.StoreLimits;
+import dev.coracle.store.internal.client.Cluster;
+import dev.coracle.store.internal.model.State;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * How full a store is, by its limit and by the heaps, and what operators are told about it.
+ *
+ * @param tightest the heap with the least room left; null if none is known
+ * @param limitRefused whether the limit has refused a command, and the store's size has not changed since
+ */
+record Fullness(State state, @Nullable HeapBudget tightest, boolean limitRefused) {
+    /** From this share of a limit on, the store is nearly full. The alert rules use the same. */
+    private static final double NEARLY = 0.8;
+
+    private static final String NEARLY_FULL = "the store is nearly full: ";
+
+    StoreCapacity capacity() {
+        return new StoreCapacity(
+                isAtLimit() || isHeapFull(),
+                tightest == null ? 0 : tightest.usedBytes(state),
+                tightest == null ? 0 : tightest.limitBytes());
+    }
+
+    private boolean isAtLimit() {
+        return limitRefused || state.limits().liveBytes() - state.liveBytes() <= State.RECORD_OVERHEAD_BYTES;
+    }
+
+    boolean isHeapFull() {
+        return tightest != null && tightest.freeBytes(state) <= 0;
+    }
+
+    List<String> warnings() {
+        List<String> warnings = new ArrayList<>();
+        long limit = state.limits().liveBytes();
+        if (isAtLimit() || state.liveBytes() >= NEARLY * limit) {
+            warnings.add((isAtLimit() ? Cluster.FULL : NEARLY_FULL) + "it has " + HeapBudget.sizeOf(state.liveBytes())
+                    + ", and its limit is " + HeapBudget.sizeOf(limit) + "; delete keys, or raise the limit");
+        }
+        if (tightest == null) {
+            return warnings;
+        }
+        if (tightest.usedBytes(state) >= NEARLY * tightest.limitBytes()) {
+            warnings.add((isHeapFull() ? Cluster.FULL : NEARLY_FULL) + ofHeap(tightest, state));
+        } else if (limit != StoreLimits.DEFAULTS.liveBytes() && limit > tightest.limitBytes()) {
+            // The default is only logged: a small store on a small heap needs no attention.
+            warnings.add(ofLimit(tightest, limit));
+        }
+        return warnings;
+    }
+
+    static String ofHeap(HeapBudget budget, State state) {
+        return budget.describe() + ", and they take " + HeapBudget.sizeOf(budget.usedBytes(state))
+                + "; delete keys, or restart that member with a larger heap (-Xmx)";
+    }
+
+    static String ofLimit(HeapBudget budget, long limit) {
+        return "the store's limit of " + HeapBudget.sizeOf(limit) + " is too large for a heap, so growth is refused"
+                + " earlier: " + budget.describe() + "; restart that member with a larger heap (-Xmx), or lower the limit";
+    }
+}

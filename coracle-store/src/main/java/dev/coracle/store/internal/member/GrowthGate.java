@@ -1,0 +1,162 @@
+package dev.coracle.store.internal.member;
+
+import dev.coracle.CommandRefusedException;
+import dev.coracle.store.Op;
+import dev.coracle.store.StoreException;
+import dev.coracle.store.internal.client.Cluster;
+import dev.coracle.store.internal.model.History;
+import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.model.State;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps commands out of the log that a member's heap would not hold. Only the leader decides, and none of this is replicated.
+ * Thread-safe.
+ *
+ * <p>Growth is <i>refused</i> once the keys and leases have reached a {@link HeapBudget}'s limit. A write is <i>held back</i>,
+ * and repeated by its client, while only the history or other writes under way take its room.
+ */
+final class GrowthGate {
+    /** The cost of what may be written before a member has been asked for its heap. */
+    private static final long UNASKED_BYTES = 16 << 20;
+
+    /** Writes up to this cost, such as those of locks, have room that larger ones cannot take. */
+    private static final long SMALL_BYTES = 16 << 10;
+
+    private final EarlierStates earlier;
+    private volatile BooleanSupplier leads = () -> false;
+
+    /** Those of the members that have stated their heaps. */
+    private volatile List<HeapBudget> budgets = List.of();
+
+    /** The {@link WriteCost} of all commands that have passed. Guarded by this, like the fields below. */
+    private long admitted;
+
+    /** The part of that which is not applied yet. It includes commands that never will be, until {@link #settle}. */
+    private long pending;
+
+    /** The value of {@link #admitted} from which on writes wait until all members have been asked. */
+    private long unaskedLimit = Long.MAX_VALUE;
+
+    private boolean heldBack;
+
+    GrowthGate(EarlierStates earlier) {
+        this.earlier = earlier;
+    }
+
+    void open(BooleanSupplier isLeader) {
+        leads = isLeader;
+    }
+
+    synchronized void setBudgets(List<HeapBudget> known, boolean allAsked) {
+        budgets = known;
+        unaskedLimit = allAsked ? Long.MAX_VALUE : Math.min(unaskedLimit, admitted + UNASKED_BYTES);
+    }
+
+    /** The budget with the least room left; null if there is none. */
+    @Nullable
+    HeapBudget tightest(State state) {
+        HeapBudget tightest = null;
+        for (HeapBudget budget : budgets) {
+            if (tightest == null || budget.freeBytes(state) < tightest.freeBytes(state)) {
+                tightest = budget;
+            }
+        }
+        return tightest;
+    }
+
+    /** Lets a command pass, or throws a {@link CommandRefusedException}. */
+    void admit(Request request, State state) {
+        long cost = leads.getAsBoolean() ? WriteCost.of(request) : 0;
+        HeapBudget tightest = cost == 0 ? null : tightest(state);
+        if (tightest == null) {
+            return;
+        }
+        boolean full = tightest.freeBytes(state) <= 0;
+        if (full && grows(request, state)) {
+            throw new CommandRefusedException(Cluster.FULL + Fullness.ofHeap(tightest, state));
+        }
+        synchronized (this) {
+            if ((full && pending > 0 && mayTrade(request)) || admitted >= unaskedLimit || !hasRoom(cost, state)) {
+                heldBack = true;
+                throw new CommandRefusedException(Cluster.STARTING);
+            }
+            admitted += cost;
+            pending += cost;
+        }
+    }
+
+    private static boolean grows(Request request, State state) {
+        try {
+            return !(request instanceof Request.Write write)
+                    || state.growthBy(write.txn()).atMost() > 0;
+        } catch (StoreException refusal) {
+            // The log gives it the right answer, which for a command that a session repeats is its first one.
+            return false;
+        }
+    }
+
+    /** Whether a command may pay for one key with another. Several such commands at once could all count on the same key. */
+    private static boolean mayTrade(Request request) {
+        return request instanceof Request.Write write
+                && (mayTrade(write.txn().success()) || mayTrade(write.txn().failure()));
+    }
+
+    private static boolean mayTrade(List<Op> branch) {
+        return branch.size() > 1 || branch.stream().anyMatch(Op.Txn.class::isInstance);
+    }
+
+    /** The command's own cost is left out, so that one of any size passes in the end. */
+    private boolean hasRoom(long cost, State state) {
+        for (HeapBudget budget : budgets) {
+            long taken = pending + state.history().compactable().on(budget.heap());
+            if (budget.alone()) {
+                // The ordinary steps of compaction are within the heap's reserve.
+                taken += Math.max(0, earlier.bytesBeside(state) - 2 * budget.leastHistoryBytes());
+            }
+            long extra = cost <= SMALL_BYTES ? budget.leastHistoryBytes() : 0;
+            if (taken >= budget.historyBytes(state) + extra) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Called when the state shows a command. */
+    synchronized void applied(Request request) {
+        if (pending > 0) {
+            pending = Math.max(0, pending - WriteCost.of(request));
+        }
+    }
+
+    synchronized long admitted() {
+        return admitted;
+    }
+
+    /** Notes that the commands up to an earlier value of {@link #admitted()} are applied or lost. */
+    synchronized void settle(long mark) {
+        pending = Math.min(pending, admitted - mark);
+    }
+
+    /** Whether a write was held back since the last call, perhaps for commands that are lost. */
+    synchronized boolean takeHeldBack() {
+        boolean result = heldBack && pending > 0;
+        heldBack = false;
+        return result;
+    }
+
+    /** The revision up to which the history must be compacted to fit all heaps, or 0. */
+    long compactionDue(State state) {
+        History history = state.history();
+        long revision = 0;
+        for (HeapBudget budget : budgets) {
+            long room = budget.historyBytes(state);
+            if (history.footprint().on(budget.heap()) > room / 4 * 3) {
+                revision = Math.max(revision, history.firstWithin(room / 2, budget.heap()));
+            }
+        }
+        return revision > history.oldest() ? revision : 0;
+    }
+}

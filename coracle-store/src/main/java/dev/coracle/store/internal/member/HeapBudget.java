@@ -1,0 +1,66 @@
+package dev.coracle.store.internal.member;
+
+import dev.coracle.Heap;
+import dev.coracle.store.internal.model.State;
+
+/**
+ * How one member's heap is divided.
+ *
+ * <p>A quarter and some MiB are left to the log's tail, requests and replies under way, the etcd port and the collector. A
+ * member of a cluster holds the state twice while it restores a snapshot, so the state gets half of the rest. The other half
+ * also serves what cannot be refused: the events of a large deletion, and earlier states that snapshots and watches still use.
+ * A member that is alone receives no snapshot. It gets all of the rest, and these things are counted.
+ *
+ * @param sessionBytes what the client sessions take, which are part of each snapshot
+ */
+record HeapBudget(long member, Heap heap, long sessionBytes, boolean alone) {
+    /** Loaded classes and idle buffers. */
+    private static final long ALONE_FIXED_BYTES = 12 << 20;
+
+    /** The same, and the entries that are kept for other members or on their way. */
+    private static final long CLUSTER_FIXED_BYTES = 48 << 20;
+
+    /** What deleting a key takes, until the history is compacted. */
+    private static final long DELETION_BYTES = 136;
+
+    /** What the newest keys and the leases take. */
+    long usedBytes(State state) {
+        return state.live().on(heap) + (alone ? DELETION_BYTES * state.keys().size() : 0);
+    }
+
+    /** From how many {@link #usedBytes} on growth is refused. */
+    long limitBytes() {
+        return Math.max(1, stateBytes() - leastHistoryBytes());
+    }
+
+    long freeBytes(State state) {
+        return limitBytes() - usedBytes(state);
+    }
+
+    /** What is left for the history and for the writes under way. */
+    long historyBytes(State state) {
+        return Math.max(stateBytes() - usedBytes(state), leastHistoryBytes());
+    }
+
+    /** Watches need some history, even if the store is too large for the heap. */
+    long leastHistoryBytes() {
+        return heap.maxBytes() / 32;
+    }
+
+    private long stateBytes() {
+        long quarter = heap.maxBytes() / 4;
+        long rest = 3 * quarter - Math.min(quarter, alone ? ALONE_FIXED_BYTES : CLUSTER_FIXED_BYTES);
+        // A snapshot has the sessions in one array, beside their objects.
+        return (rest - 2 * sessionBytes) / (alone ? 1 : 2);
+    }
+
+    /** The heap and its limit, for the middle of a sentence. */
+    String describe() {
+        return "the heap of node " + Long.toUnsignedString(member) + " has " + sizeOf(heap.maxBytes())
+                + ", of which keys, values and leases may take " + sizeOf(limitBytes());
+    }
+
+    static String sizeOf(long bytes) {
+        return bytes < 10 << 20 ? bytes + " bytes" : (bytes >> 20) + " MiB";
+    }
+}
