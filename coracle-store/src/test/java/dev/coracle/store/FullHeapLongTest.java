@@ -1,0 +1,158 @@
+package dev.coracle.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.coracle.Raft;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntFunction;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Fills members with small heaps, which exit at their first {@link OutOfMemoryError}. */
+@Tag("long")
+@Timeout(600)
+class FullHeapLongTest {
+    private static final String SERIAL = "-XX:+UseSerialGC";
+    private static final String G1 = "-XX:+UseG1GC -XX:-UseCompressedOops";
+    private static final String LISTENS = "listens on ";
+    private static final Store.Builder PATIENT =
+            Store.builder().requestTimeout(Duration.ofSeconds(60)).leaseTtl(Duration.ofMinutes(10));
+
+    private final List<Process> processes = new ArrayList<>();
+
+    @TempDir
+    Path root;
+
+    /** A member in a directory, and a learner if it is given an address to join. It ends with its input. */
+    static final class Main {
+        public static void main(String[] arguments) throws Exception {
+            try (Store store = PATIENT.start(member -> {
+                member.raftAddress("127.0.0.1:0").dataDirectory(Path.of(arguments[0]));
+                if (arguments.length > 1) {
+                    member.join(arguments[1]).learner(true);
+                }
+            })) {
+                System.out.println(LISTENS + store.member().orElseThrow().raftAddress());
+                var unused = System.in.read();
+            }
+        }
+    }
+
+    @AfterEach
+    void end() throws InterruptedException {
+        for (Process process : processes) {
+            process.destroyForcibly().waitFor();
+        }
+    }
+
+    /** Returns the member's address. */
+    private String start(String options, String... arguments) throws IOException {
+        Process process = JavaProcess.start(options + " -Xmx96m -XX:+ExitOnOutOfMemoryError", Main.class, arguments);
+        processes.add(process);
+        BufferedReader out = process.inputReader(StandardCharsets.UTF_8);
+        for (String line = out.readLine(); line != null; line = out.readLine()) {
+            if (line.startsWith(LISTENS)) {
+                Thread rest = new Thread(() -> out.lines().forEach(System.out::println));
+                rest.setDaemon(true);
+                rest.start();
+                return line.substring(LISTENS.length());
+            }
+            System.out.println(line);
+        }
+        throw new AssertionError("the member has not started");
+    }
+
+    /** Keeps several requests under way until one is refused as full. Returns how many have certainly passed. */
+    private static int fill(int atOnce, IntFunction<CompletableFuture<?>> request) {
+        Deque<CompletableFuture<?>> pending = new ArrayDeque<>();
+        int passed = 0;
+        try {
+            for (int i = 0; ; i++) {
+                pending.add(request.apply(i));
+                if (pending.size() == atOnce) {
+                    pending.remove().join();
+                    passed++;
+                }
+            }
+        } catch (CompletionException failure) {
+            assertThat(failure).cause().isInstanceOf(StoreException.class).hasMessageContaining("-Xmx");
+        }
+        pending.forEach(rest -> rest.handle((result, failure) -> true).join());
+        return passed;
+    }
+
+    private static int fill(Store store, Shape shape, long lease) {
+        return fill(8, i -> store.keys().txn(shape.batch(i, lease)));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {SERIAL, G1})
+    void aMemberThatIsAloneRefusesEachShapeInTime(String options) throws Exception {
+        String address = start(options, root.toString());
+        try (Store store = PATIENT.connect(client -> client.addresses(address))) {
+            long lease = store.keys().grant(Duration.ofHours(1)).join().id();
+            for (Shape shape : Shape.values()) {
+                int batches = fill(store, shape, lease);
+                System.out.println(shape + ": " + store.status());
+                assertThat(store.status().liveBytes()).isGreaterThan(16 << 20);
+                store.keys().renew(lease).join();
+                for (int i = 0; i < Math.min(batches, 100); i++) {
+                    store.keys().txn(shape.batch(i, lease)).join();
+                }
+                assertThat(store.keys().delete(Op.delete(Span.all())).join().count())
+                        .isPositive();
+            }
+            assertThat(fill(512, i -> store.keys().grant(Duration.ofHours(1)))).isGreaterThan(50_000);
+            store.keys().revoke(lease).join();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {SERIAL, G1})
+    void aFullFollowerReceivesASnapshot(String options) throws Exception {
+        Shape shape = options.equals(SERIAL) ? Shape.WITH_TTL : Shape.HUMONGOUS;
+        try (Store store = PATIENT.start(member -> member.raftAddress("127.0.0.1:0")
+                .dataDirectory(root.resolve("leader"))
+                .catchUpEntries(1))) {
+            Raft<?, ?, ?> leader = store.member().orElseThrow();
+            String[] follower = {root.resolve("follower").toString(), leader.raftAddress()};
+            start(options, follower);
+            int batches = fill(store, shape, 0);
+            awaitFollower(leader);
+            processes.get(0).getOutputStream().close();
+            assertThat(processes.get(0).waitFor()).isZero();
+
+            for (int i = 0; i < batches; i++) {
+                store.keys().txn(shape.batch(i, 0)).join();
+            }
+            long snapshot = leader.snapshot().join();
+            start(options, follower);
+            awaitFollower(leader);
+            assertThat(leader.reports().join().get(1).snapshotIndex()).isGreaterThanOrEqualTo(snapshot);
+            assertThat(store.capacity().orElseThrow().growthRefused()).isTrue();
+        }
+    }
+
+    private void awaitFollower(Raft<?, ?, ?> leader) {
+        long commit = leader.status().commit();
+        while (leader.reports().join().get(1).applied() < commit) {
+            assertThat(processes.get(processes.size() - 1).isAlive()).isTrue();
+            LockSupport.parkNanos(50_000_000);
+        }
+    }
+}

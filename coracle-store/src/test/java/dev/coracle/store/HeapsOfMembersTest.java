@@ -1,0 +1,124 @@
+package dev.coracle.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.coracle.Heap;
+import dev.coracle.MemberReport;
+import dev.coracle.Raft;
+import dev.coracle.RaftBuilder;
+import dev.coracle.World;
+import java.lang.reflect.Proxy;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Real members that state heaps of the test's choice. */
+@Timeout(120)
+class HeapsOfMembersTest {
+    private static final Heap SMALL = new Heap(8 << 20, true, 0);
+    private static final Heap LARGE = new Heap(1 << 30, true, 0);
+    private static final String VALUE = "v".repeat(100_000);
+
+    private final List<Store> stores = new ArrayList<>();
+
+    @TempDir
+    Path root;
+
+    @AfterEach
+    void close() {
+        stores.forEach(Store::close);
+    }
+
+    private Store start(String name, Heap heap, Consumer<RaftBuilder<?, ?, ?>> settings) throws Exception {
+        World real = World.real();
+        World.Threads threads = (World.Threads) Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {World.Threads.class},
+                (proxy, method, arguments) ->
+                        method.getName().equals("heap") ? heap : method.invoke(real.threads(), arguments));
+        Store store = Store.builder()
+                .requestTimeout(Duration.ofSeconds(60))
+                .world(new World(real.clock(), real.disk(), real.random(), threads, real.networks()))
+                .start(member ->
+                        settings.accept(member.raftAddress("127.0.0.1:0").dataDirectory(root.resolve(name))));
+        stores.add(store);
+        return store;
+    }
+
+    private static Raft<?, ?, ?> raft(Store store) {
+        return store.member().orElseThrow();
+    }
+
+    private static StoreCapacity capacity(Store store) {
+        return store.capacity().orElseThrow();
+    }
+
+    private static void await(BooleanSupplier condition) throws InterruptedException {
+        while (!condition.getAsBoolean()) {
+            LockSupport.parkNanos(5_000_000);
+            if (Thread.interrupted()) {
+                throw new InterruptedException();
+            }
+        }
+    }
+
+    private static void assertFull(Store store) {
+        assertThatThrownBy(() -> store.counter("new").add(1))
+                .isInstanceOfSatisfying(
+                        StoreException.class,
+                        refusal -> assertThat(refusal.kind()).isEqualTo(StoreException.Kind.FULL))
+                .hasMessageContainingAll("node 3", "-Xmx");
+    }
+
+    @Test
+    void theSmallestHeapCountsUntilItGrowsOrItsMemberIsRemoved() throws Exception {
+        Store first = start("first", LARGE, member -> {});
+        String address = raft(first).raftAddress();
+        Store second = start("second", LARGE, member -> member.join(address));
+        Consumer<RaftBuilder<?, ?, ?>> learner = member -> member.join(address).learner(true);
+        Store small = start("third", SMALL, learner);
+        await(() -> capacity(first).heapLimitBytes() < SMALL.maxBytes());
+        for (int i = 0; !capacity(first).growthRefused(); i++) {
+            first.keys().put(Op.put("k" + i, VALUE)).join();
+        }
+        Store client = Store.connect(address);
+        stores.add(client);
+        List.of(first, second, client).forEach(HeapsOfMembersTest::assertFull);
+        assertThat(client.counter("new").get()).isZero();
+        await(() -> capacity(second).growthRefused());
+        assertThat(MemberReport.problems(raft(second).reports().join()))
+                .anyMatch(problem -> problem.contains("the store is full: the heap of node 3"));
+        assertThat(raft(first).status().isReady()).isTrue();
+
+        // The history is compacted, although it is far below its limit.
+        for (int i = 0; i < 20; i++) {
+            second.keys().put(Op.put("k0", VALUE)).join();
+        }
+        assertThat(second.status().compactedRevision()).isPositive();
+
+        small.close();
+        raft(first).transferLeadership(raft(second).id()).join();
+        assertFull(first);
+
+        Store grown = start("third", LARGE, learner);
+        await(() -> !capacity(second).growthRefused());
+        assertThat(first.counter("grown").add(1)).isEqualTo(1);
+
+        grown.close();
+        start("third", SMALL, learner);
+        await(() -> capacity(second).growthRefused());
+        assertFull(first);
+        raft(second).remove(3).join();
+        await(() -> !capacity(second).growthRefused());
+        assertThat(first.counter("removed").add(1)).isEqualTo(1);
+    }
+}

@@ -1,0 +1,223 @@
+package dev.coracle.store.internal.member;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import dev.coracle.CommandRefusedException;
+import dev.coracle.EntryInfo;
+import dev.coracle.Heap;
+import dev.coracle.store.Compare;
+import dev.coracle.store.Op;
+import dev.coracle.store.Shape;
+import dev.coracle.store.Span;
+import dev.coracle.store.StoreLimits;
+import dev.coracle.store.internal.client.Cluster;
+import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.model.State;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** A leader's decisions, with a log and a clock that the test drives. */
+class GrowthGateTest {
+    private static final long LEASE = 0x1234_5678_9abcL;
+    private static final HeapBudget SMALL = budget(2, 8, false);
+
+    private long nanos;
+    private long index;
+    private boolean leads = true;
+    private final StoreMachine machine = new StoreMachine(() -> nanos);
+    private final GrowthGate gate = machine.gate();
+
+    GrowthGateTest() {
+        gate.open(() -> leads);
+        gate.setBudgets(List.of(budget(1, 1024, false), SMALL), true);
+        apply(new Request.Grant(LEASE, 60_000));
+    }
+
+    private static HeapBudget budget(long member, long mebibytes, boolean alone) {
+        return new HeapBudget(member, new Heap(mebibytes << 20, true, 1 << 20), 0, alone);
+    }
+
+    private static Request write(Op... operations) {
+        return new Request.Write(Op.all(operations));
+    }
+
+    private static Op.Put put(int key, int valueBytes) {
+        return Op.put(ByteString.copyFromUtf8("k" + key), ByteString.copyFrom(new byte[valueBytes]));
+    }
+
+    private void apply(Request request) {
+        machine.apply(request, EntryInfo.of(++index, null));
+    }
+
+    /** Applies a command that must pass, and the compaction that is due then. */
+    private void run(Request request) {
+        gate.admit(request, machine.state());
+        apply(request);
+        long revision = gate.compactionDue(machine.state());
+        if (revision != 0) {
+            apply(new Request.Compact(revision));
+        }
+    }
+
+    private void fill() {
+        for (int i = 0; !machine.capacity().growthRefused(); i++) {
+            run(write(put(i, 10_000)));
+        }
+    }
+
+    private boolean isHeldBack(Request request) {
+        try {
+            gate.admit(request, machine.state());
+            return false;
+        } catch (CommandRefusedException refusal) {
+            assertThat(refusal).hasMessage(Cluster.STARTING);
+            return true;
+        }
+    }
+
+    @Test
+    void aFullStoreRefusesOnlyWhatGrows() {
+        fill();
+        for (Request growth : List.of(
+                write(put(-1, 0)),
+                write(put(0, 11_000)),
+                write(new Op.Add(ByteString.copyFromUtf8("n"), 1)),
+                write(Op.all(put(-1, 0))),
+                new Request.Grant(0, 1000))) {
+            assertThatThrownBy(() -> run(growth))
+                    .hasMessageStartingWith(Cluster.FULL)
+                    .hasMessageContainingAll("node 2", "8388608 bytes", "-Xmx");
+        }
+        run(new Request.Renew(LEASE));
+        run(write(put(0, 10_000)));
+        run(write(Op.delete(Span.of("k1")), put(-1, 10_000)));
+        run(new Request.Write(Op.when(Compare.absent("k0")).then(put(0, 99_000))));
+        assertThat(machine.capacity().growthRefused()).isTrue();
+
+        run(write(Op.delete(Span.prefix("k2"))));
+        assertThat(machine.capacity().growthRefused()).isFalse();
+        run(write(put(-2, 0)));
+    }
+
+    @Test
+    void onlyTheLeaderRefuses() {
+        fill();
+        leads = false;
+        assertThat(isHeldBack(write(put(-1, 0)))).isFalse();
+        assertThat(machine.capacity().growthRefused()).isTrue();
+    }
+
+    @Test
+    void twoCommandsCannotPayWithTheSameKey() {
+        fill();
+        assertThat(isHeldBack(write(Op.delete(Span.of("k1")), put(-1, 10_000)))).isFalse();
+        assertThat(isHeldBack(write(Op.delete(Span.of("k1")), put(-2, 10_000)))).isTrue();
+    }
+
+    @Test
+    void commandsThatAreNotAppliedYetTakeRoomUntilTheyAreKnownToBeLost() {
+        List<Request> passed = new ArrayList<>();
+        while (!isHeldBack(write(put(passed.size(), 10_000)))) {
+            passed.add(write(put(passed.size(), 10_000)));
+        }
+        assertThat(passed.size() * 10_000L).isLessThan(SMALL.limitBytes());
+        assertThat(isHeldBack(write(Op.put("lock/1", "")))).isFalse();
+        assertThat(gate.takeHeldBack()).isTrue();
+
+        passed.subList(0, 3).forEach(this::apply);
+        assertThat(isHeldBack(write(put(-1, 100_000)))).isFalse();
+        assertThat(isHeldBack(write(put(-2, 100_000)))).isTrue();
+        gate.settle(gate.admitted());
+        assertThat(isHeldBack(write(put(-2, 100_000)))).isFalse();
+    }
+
+    @Test
+    void overwritesGoOnForEverInABoundedHistory() {
+        for (int i = 0; i < 1000; i++) {
+            run(write(put(0, 50_000)));
+            State state = machine.state();
+            assertThat(state.history().footprint().on(SMALL.heap())).isLessThan(SMALL.historyBytes(state));
+        }
+        assertThat(machine.state().history().oldest()).isBetween(900L, 990L);
+    }
+
+    @Test
+    void aStoreThatWasEmptiedInOneRevisionFillsAgain() {
+        fill();
+        int keys = machine.state().keys().size();
+        run(write(Op.delete(Span.all())));
+        fill();
+        assertThat(machine.state().keys().size()).isEqualTo(keys);
+    }
+
+    @Test
+    void littleIsWrittenUntilEveryMemberWasAsked() {
+        List<HeapBudget> own = List.of(budget(1, 1024, false));
+        gate.setBudgets(own, false);
+        for (int i = 0; !isHeldBack(write(put(i, 100_000))); i++) {
+            apply(write(put(i, 100_000)));
+            gate.setBudgets(own, false);
+        }
+        assertThat(machine.state().liveBytes()).isBetween(1L << 20, 6L << 20);
+        gate.setBudgets(own, true);
+        assertThat(isHeldBack(write(put(-1, 100_000)))).isFalse();
+    }
+
+    @Test
+    void aMemberThatIsAloneHoldsMoreButWaitsForEarlierStatesToGo() throws Exception {
+        gate.setBudgets(List.of(budget(1, 8, true)), true);
+        fill();
+        assertThat(machine.state().liveBytes()).isGreaterThan(2 * SMALL.limitBytes());
+        try (var unused = machine.snapshot()) {
+            run(write(Op.delete(Span.all())));
+            nanos += 3_000_000_000L;
+            assertThatThrownBy(this::fill).hasMessage(Cluster.STARTING);
+            assertThat(machine.state().liveBytes()).isLessThan(1 << 20);
+        }
+        fill();
+    }
+
+    @Test
+    void sessionsTakeRoom() {
+        HeapBudget withSessions = new HeapBudget(2, SMALL.heap(), 500_000, false);
+        assertThat(withSessions.limitBytes()).isEqualTo(SMALL.limitBytes() - 500_000);
+    }
+
+    @Test
+    void theLimitWarnsEarlyAndSaysWhenItRefuses() {
+        apply(new Request.SetLimits(new StoreLimits(100_000, 100_000)));
+        run(write(put(0, 70_000)));
+        assertThat(machine.warnings()).isEmpty();
+        run(write(put(1, 15_000)));
+        assertThat(machine.warnings()).singleElement().asString().contains("nearly full", "100000 bytes");
+        assertThat(machine.capacity().growthRefused()).isFalse();
+
+        run(write(put(2, 15_000)));
+        run(new Request.Renew(LEASE));
+        assertThat(machine.warnings()).singleElement().asString().startsWith(Cluster.FULL);
+        assertThat(machine.capacity().growthRefused()).isTrue();
+
+        apply(new Request.SetLimits(new StoreLimits(1L << 30, 100_000)));
+        assertThat(machine.capacity().growthRefused()).isFalse();
+        assertThat(machine.warnings()).singleElement().asString().contains("1024 MiB is too large", "node 2");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void theHeapThatTheGuideGivesHoldsTheLimit(Shape shape) {
+        apply(new Request.Write(shape.batch(0, LEASE)));
+        State state = machine.state();
+        for (long limit : List.of(16L << 20, 128L << 20, 4L << 30)) {
+            for (boolean compressed : List.of(true, false)) {
+                Heap heap = new Heap((compressed ? 6 : 8) * limit + (128 << 20), compressed, 1 << 20);
+                HeapBudget budget = new HeapBudget(1, heap, 0, false);
+                assertThat(budget.usedBytes(state) * limit / state.liveBytes()).isLessThan(budget.limitBytes());
+            }
+        }
+    }
+}
