@@ -2,6 +2,7 @@ package dev.coracle.internal.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.Heap;
 import dev.coracle.Member;
 import dev.coracle.MemberReport;
 import dev.coracle.SnapshotTransfer;
@@ -47,6 +48,18 @@ class ReportedVitalsTest {
         MemberReport report = report(1, reply);
         assertThat(report.transfers()).containsExactly(new SnapshotTransfer(2, 90, 5, 8));
         assertThat(HexFormat.of().formatHex(StatusCall.encode(report))).startsWith(reply);
+    }
+
+    @Test
+    void theHeapComesLastAndOlderVersionsStateNone() throws Exception {
+        String released = OLDER + VITALS + "0000000300000007" + "00000000";
+        assertThat(report(1, released).heap()).isEqualTo(Heap.UNKNOWN);
+
+        String reply = released + "0000000500" + "%016x01%016x%016x".formatted(1 << 30, 1 << 20, 64);
+        MemberReport report = report(1, reply);
+        assertThat(report.heap()).isEqualTo(new Heap(1 << 30, true, 1 << 20));
+        assertThat(report.sessionBytes()).isEqualTo(64);
+        assertThat(HexFormat.of().formatHex(StatusCall.encode(report))).isEqualTo(reply);
     }
 
     @Test

@@ -96,7 +96,7 @@ class GrowthGateTest {
         run(new Request.Renew(LEASE));
         run(write(put(0, 10_000)));
         run(write(Op.delete(Span.of("k1")), put(-1, 10_000)));
-        run(new Request.Write(Op.when(Compare.absent("k0")).then(put(0, 99_000))));
+        run(new Request.Write(Op.when(Compare.absent(Span.of("k0"))).then(put(0, 99_000))));
         assertThat(machine.capacity().growthRefused()).isTrue();
 
         run(write(Op.delete(Span.prefix("k2"))));
