@@ -79,3 +79,23 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The members of {{ $labels.job }} run different versions. Finish the upgrade."
+      - alert: CoracleStoreNearlyFull
+        expr: >-
+          max by (job, raft_group) (
+            coracle_store_live_bytes / coracle_store_live_limit_bytes >= 0.8
+            or coracle_store_heap_bytes / coracle_store_heap_limit_bytes >= 0.8)
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The store of {{ $labels.job }} has used 80 % of its limit or of a heap. Run `coracle cluster status`."
+      - alert: CoracleStoreFull
+        # Keys that come and go at the limit let it refuse only now and then.
+        expr: max by (job, raft_group) (max_over_time(coracle_store_growth_refused[5m]) == 1)
+        labels: {severity: critical}
+        annotations:
+          summary: "The store of {{ $labels.job }} refuses new keys and locks. Run `coracle cluster status`."
+      - alert: CoracleHoldsLost
+        expr: increase(coracle_store_lost_holds_total[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has lost a lock or an election while it held it. Check network and JVM pauses."

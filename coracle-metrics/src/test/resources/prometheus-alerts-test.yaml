@@ -99,3 +99,45 @@ tests:
         expr: *firing
         exp_samples:
           - {labels: '{alertname="CoracleMixedVersions"}', value: 1}
+
+  - name: a store reaches its limit, and keys are deleted
+    interval: 1m
+    input_series:
+      - {series: 'coracle_store_live_bytes{job="c",instance="a"}', values: 79 79 80 90 100 10+0x9}
+      - {series: 'coracle_store_live_limit_bytes{job="c",instance="a"}', values: 100+0x14}
+      - {series: 'coracle_store_growth_refused{job="c",instance="a"}', values: 0 0 0 0 1 0+0x9}
+      - {series: 'coracle_store_growth_refused{job="c",instance="stopped"}', values: NaN NaN NaN NaN NaN NaN}
+    promql_expr_test:
+      - eval_time: 2m
+        expr: *firing
+        exp_samples: []
+      - eval_time: 3m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="CoracleStoreNearlyFull"}', value: 1}
+      - eval_time: 4m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="CoracleStoreNearlyFull"}', value: 1}
+          - {labels: '{alertname="CoracleStoreFull"}', value: 1}
+      - eval_time: 10m
+        expr: *firing
+        exp_samples: []
+
+  - name: a store fills a heap far below its limit, and a process loses a hold
+    interval: 1m
+    input_series:
+      - {series: 'coracle_store_live_bytes{job="c",instance="a"}', values: 20+0x20}
+      - {series: 'coracle_store_live_limit_bytes{job="c",instance="a"}', values: 100+0x20}
+      - {series: 'coracle_store_heap_bytes{job="c",instance="a"}', values: 30+0x20}
+      - {series: 'coracle_store_heap_limit_bytes{job="c",instance="a"}', values: 35 35 35 300+0x17}
+      - {series: 'coracle_store_lost_holds_total{job="c",instance="p"}', values: 0 0 1+0x18}
+    promql_expr_test:
+      - eval_time: 2m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="CoracleStoreNearlyFull"}', value: 1}
+          - {labels: '{alertname="CoracleHoldsLost",instance="p"}', value: 1}
+      - eval_time: 20m
+        expr: *firing
+        exp_samples: []

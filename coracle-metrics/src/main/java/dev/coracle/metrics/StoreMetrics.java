@@ -1,6 +1,7 @@
 package dev.coracle.metrics;
 
 import dev.coracle.store.Store;
+import dev.coracle.store.StoreCapacity;
 import dev.coracle.store.StoreStatus;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
@@ -10,6 +11,7 @@ import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import java.util.List;
 import java.util.function.Supplier;
+import java.util.function.ToDoubleFunction;
 import java.util.function.ToLongFunction;
 
 /**
@@ -66,6 +68,7 @@ public final class StoreMetrics implements MeterBinder, AutoCloseable {
                         .register(registry));
         if (store.member().isPresent()) {
             bindSize(registry);
+            bindCapacity(registry);
         }
     }
 
@@ -103,16 +106,48 @@ public final class StoreMetrics implements MeterBinder, AutoCloseable {
                 registry);
     }
 
+    private void bindCapacity(MeterRegistry registry) {
+        capacity(
+                "coracle.store.heap.bytes",
+                "An estimate of what the keys, values and leases take on the heap that has the least room left.",
+                StoreCapacity::heapUsedBytes,
+                registry);
+        capacity(
+                "coracle.store.heap.limit.bytes",
+                "From how many coracle_store_heap_bytes on the store refuses to grow. A larger heap raises it.",
+                capacity -> capacity.heapLimitBytes() == 0 ? Double.NaN : (double) capacity.heapLimitBytes(),
+                registry);
+        capacity(
+                "coracle.store.growth.refused",
+                "1 while new keys, leases and locks are refused, by the store's limit or by a heap, and otherwise 0.",
+                capacity -> capacity.growthRefused() ? 1 : 0,
+                registry);
+    }
+
+    private void capacity(
+            String name, String description, ToDoubleFunction<StoreCapacity> value, MeterRegistry registry) {
+        gauge(
+                name,
+                description,
+                () -> store.capacity()
+                        .filter(unused -> !hasStopped())
+                        .map(value::applyAsDouble)
+                        .orElse(Double.NaN),
+                registry);
+    }
+
     private void size(String name, String description, ToLongFunction<StoreStatus> value, MeterRegistry registry) {
         gauge(name, description, () -> sizeNow(value), registry);
     }
 
-    /** A member that has stopped does not know the size any more. */
     private double sizeNow(ToLongFunction<StoreStatus> value) {
         StoreStatus status = store.activity().status();
-        return status == null || store.member().orElseThrow().stopped().isDone()
-                ? Double.NaN
-                : (double) value.applyAsLong(status);
+        return status == null || hasStopped() ? Double.NaN : (double) value.applyAsLong(status);
+    }
+
+    /** A member that has stopped does not know the size any more. */
+    private boolean hasStopped() {
+        return store.member().orElseThrow().stopped().isDone();
     }
 
     private void gauge(String name, String description, Supplier<Number> value, MeterRegistry registry) {

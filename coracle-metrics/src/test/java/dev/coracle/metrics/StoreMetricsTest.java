@@ -2,6 +2,8 @@ package dev.coracle.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.MemberReport;
+import dev.coracle.Raft;
 import dev.coracle.store.Hold;
 import dev.coracle.store.Op;
 import dev.coracle.store.Span;
@@ -11,10 +13,13 @@ import dev.coracle.store.StoreStatus;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.locks.LockSupport;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -72,6 +77,38 @@ class StoreMetricsTest {
 
         store.close();
         assertThat(scrape().value("coracle_store_keys")).isNaN();
+    }
+
+    @Test
+    void aFullStoreSaysSoAndStaysReady() {
+        new StoreMetrics(store).bindTo(registry);
+        store.keys().put(Op.put("a", "1".repeat(1000))).join();
+        assertThat(scrape().value("coracle_store_growth_refused")).isZero();
+        assertThat(scrape().value("coracle_store_heap_bytes")).isBetween(1000.0, 2000.0);
+        assertThat(scrape().value("coracle_store_heap_limit_bytes"))
+                .isBetween(1e6, (double) Runtime.getRuntime().maxMemory());
+
+        store.setLimits(new StoreLimits(1000, 1000));
+        assertThat(scrape().value("coracle_store_growth_refused")).isEqualTo(1);
+        Raft<?, ?, ?> member = store.member().orElseThrow();
+        assertThat(member.status().isReady()).isTrue();
+        assertThat(MemberReport.problems(member.reports().join()))
+                .anyMatch(problem -> problem.startsWith("node 1: the store is full"));
+
+        store.keys().delete(Op.delete(Span.all())).join();
+        assertThat(scrape().value("coracle_store_growth_refused")).isZero();
+        assertThat(member.status().warnings()).isEmpty();
+    }
+
+    @Test
+    void theAlertRulesAskForMetricsThatExist() throws Exception {
+        new StoreMetrics(store).bindTo(registry);
+        assertThat(scrape().names())
+                .containsAll(Pattern.compile("coracle_store_\\w+")
+                        .matcher(Files.readString(AlertRulesTest.RULES))
+                        .results()
+                        .map(MatchResult::group)
+                        .toList());
     }
 
     @Test
