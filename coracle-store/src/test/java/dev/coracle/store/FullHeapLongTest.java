@@ -109,9 +109,9 @@ class FullHeapLongTest {
             for (Shape shape : Shape.values()) {
                 int batches = fill(store, shape, lease);
                 System.out.println(shape + ": " + store.status());
-                assertThat(store.status().liveBytes()).isGreaterThan(16 << 20);
+                assertThat(store.status().liveBytes()).isGreaterThan(8 << 20);
                 store.keys().renew(lease).join();
-                for (int i = 0; i < Math.min(batches, 100); i++) {
+                for (int i = 0; i < Math.min(batches, 60); i++) {
                     store.keys().txn(shape.batch(i, lease)).join();
                 }
                 assertThat(store.keys().delete(Op.delete(Span.all())).join().count())

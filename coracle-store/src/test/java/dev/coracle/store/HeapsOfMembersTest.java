@@ -40,11 +40,7 @@ class HeapsOfMembersTest {
 
     private Store start(String name, Heap heap, Consumer<RaftBuilder<?, ?, ?>> settings) throws Exception {
         World real = World.real();
-        World.Threads threads = (World.Threads) Proxy.newProxyInstance(
-                getClass().getClassLoader(),
-                new Class<?>[] {World.Threads.class},
-                (proxy, method, arguments) ->
-                        method.getName().equals("heap") ? heap : method.invoke(real.threads(), arguments));
+        World.Threads threads = withHeap(real.threads(), heap);
         Store store = Store.builder()
                 .requestTimeout(Duration.ofSeconds(60))
                 .world(new World(real.clock(), real.disk(), real.random(), threads, real.networks()))
@@ -52,6 +48,17 @@ class HeapsOfMembersTest {
                         settings.accept(member.raftAddress("127.0.0.1:0").dataDirectory(root.resolve(name))));
         stores.add(store);
         return store;
+    }
+
+    private static World.Threads withHeap(World.Threads real, Heap heap) {
+        return (World.Threads) Proxy.newProxyInstance(
+                World.class.getClassLoader(), new Class<?>[] {World.Threads.class}, (proxy, method, arguments) -> {
+                    Object result = method.invoke(real, arguments);
+                    if (result instanceof World.Threads derived) {
+                        return withHeap(derived, heap);
+                    }
+                    return result instanceof Heap ? heap : result;
+                });
     }
 
     private static Raft<?, ?, ?> raft(Store store) {

@@ -149,6 +149,7 @@ final class NodeRunner {
                 .maxProposalBytes(Math.max(settings.maxEntryBytes, 4_096)
                         + replica.format().overheadBytes())
                 .maxPendingBytes(settings.maxPendingBytes)
+                .heapBytes(world.threads().heap().maxBytes())
                 .clock(world.clock())
                 .observer(observer)
                 .storageObserver(settings.storageObserver, world.clock())

@@ -1,46 +1,57 @@
 package dev.coracle.store.internal.member;
 
-import dev.coracle.node.Clock;
+import dev.coracle.StateMachine;
 import dev.coracle.store.internal.model.History;
 import dev.coracle.store.internal.model.State;
-import java.util.concurrent.TimeUnit;
+import dev.coracle.store.internal.wire.SnapshotFormat;
+import java.io.IOException;
+import java.io.OutputStream;
 import org.jspecify.annotations.Nullable;
 
 /** What this member's snapshot and watches keep on its heap, although the newest state has dropped it. Thread-safe. */
 final class EarlierStates {
-    /** How long the {@link ChangeFeed} keeps the state from before a compaction, at most. */
-    private static final long KEPT_NANOS = TimeUnit.MILLISECONDS.toNanos(2200);
+    private final ChangeFeed feed;
 
-    private record Drop(long bytes, long nanos) {}
-
-    private final Clock clock;
+    /** The state that is being written. A member closes one before it pins the next. */
     private volatile @Nullable State pinned;
-    private volatile @Nullable Drop latest;
 
-    EarlierStates(Clock clock) {
-        this.clock = clock;
+    /** The oldest revision before the latest compaction. */
+    private volatile long dropped;
+
+    EarlierStates(ChangeFeed feed) {
+        this.feed = feed;
     }
 
-    /** @param state what is being written, or null when that has ended */
-    void pin(@Nullable State state) {
+    StateMachine.PinnedState pin(State state) {
         pinned = state;
+        return new StateMachine.PinnedState() {
+            @Override
+            public void writeTo(OutputStream out) throws IOException {
+                SnapshotFormat.write(state, out);
+            }
+
+            @Override
+            public void close() {
+                pinned = null;
+            }
+        };
     }
 
     void advance(History before, History after) {
         if (after.oldest() > before.oldest()) {
-            long bytes = after.droppedSince(before);
-            latest = bytes == 0 ? null : new Drop(bytes, clock.nanoTime());
+            dropped = before.oldest();
         }
     }
 
     long bytesBeside(State newest) {
-        Drop drop = latest;
-        long bytes = drop == null || clock.nanoTime() - drop.nanos > KEPT_NANOS ? 0 : drop.bytes;
-        State written = pinned;
-        if (written != null) {
-            long whole = written.live().plus(written.history().footprint()).atMost();
-            bytes += Math.min(whole, newest.history().droppedSince(written.history()));
+        return bytesOf(feed.stateFor(dropped, 0, newest), newest) + bytesOf(pinned, newest);
+    }
+
+    private static long bytesOf(@Nullable State earlier, State newest) {
+        if (earlier == null) {
+            return 0;
         }
-        return bytes;
+        long whole = earlier.live().plus(earlier.history().footprint()).atMost();
+        return Math.min(whole, newest.history().droppedSince(earlier.history()));
     }
 }

@@ -78,8 +78,11 @@ final class GrowthGate {
         if (full && grows(request, state)) {
             throw new CommandRefusedException(Cluster.FULL + Fullness.ofHeap(tightest, state));
         }
+        // Ordinary steps of compaction are within the heap's reserve. Only a member that is alone has no room for more.
+        long earlierBytes =
+                tightest.alone() ? Math.max(0, earlier.bytesBeside(state) - 2 * tightest.leastHistoryBytes()) : 0;
         synchronized (this) {
-            if ((full && pending > 0 && mayTrade(request)) || admitted >= unaskedLimit || !hasRoom(cost, state)) {
+            if ((full && pending > 0 && mayTrade(request)) || admitted >= unaskedLimit || !hasRoom(cost, pending + earlierBytes, state)) {
                 heldBack = true;
                 throw new CommandRefusedException(Cluster.STARTING);
             }
@@ -109,13 +112,9 @@ final class GrowthGate {
     }
 
     /** The command's own cost is left out, so that one of any size passes in the end. */
-    private boolean hasRoom(long cost, State state) {
+    private boolean hasRoom(long cost, long otherBytes, State state) {
         for (HeapBudget budget : budgets) {
-            long taken = pending + state.history().compactable().on(budget.heap());
-            if (budget.alone()) {
-                // The ordinary steps of compaction are within the heap's reserve.
-                taken += Math.max(0, earlier.bytesBeside(state) - 2 * budget.leastHistoryBytes());
-            }
+            long taken = otherBytes + state.history().compactable().on(budget.heap());
             long extra = cost <= SMALL_BYTES ? budget.leastHistoryBytes() : 0;
             if (taken >= budget.historyBytes(state) + extra) {
                 return false;

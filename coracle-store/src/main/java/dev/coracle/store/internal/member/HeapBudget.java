@@ -9,16 +9,19 @@ import dev.coracle.store.internal.model.State;
  * <p>A quarter and some MiB are left to the log's tail, requests and replies under way, the etcd port and the collector. A
  * member of a cluster holds the state twice while it restores a snapshot, so the state gets half of the rest. The other half
  * also serves what cannot be refused: the events of a large deletion, and earlier states that snapshots and watches still use.
- * A member that is alone receives no snapshot. It gets all of the rest, and these things are counted.
+ * A member that is alone receives no snapshot. It gets more, and these things are counted.
  *
  * @param sessionBytes what the client sessions take, which are part of each snapshot
  */
 record HeapBudget(long member, Heap heap, long sessionBytes, boolean alone) {
-    /** Loaded classes and idle buffers. */
-    private static final long ALONE_FIXED_BYTES = 12 << 20;
+    /** What a member of a cluster leaves beside a quarter of its heap. */
+    private static final long RESERVE_BYTES = 48 << 20;
 
-    /** The same, and the entries that are kept for other members or on their way. */
-    private static final long CLUSTER_FIXED_BYTES = 48 << 20;
+    /** What a member that is alone leaves at least. */
+    private static final long ALONE_RESERVE_BYTES = 60 << 20;
+
+    /** What it takes at most, beside half of its heap. */
+    private static final long ALONE_EXTRA_BYTES = 36 << 20;
 
     /** What deleting a key takes, until the history is compacted. */
     private static final long DELETION_BYTES = 136;
@@ -49,9 +52,11 @@ record HeapBudget(long member, Heap heap, long sessionBytes, boolean alone) {
 
     private long stateBytes() {
         long quarter = heap.maxBytes() / 4;
-        long rest = 3 * quarter - Math.min(quarter, alone ? ALONE_FIXED_BYTES : CLUSTER_FIXED_BYTES);
-        // A snapshot has the sessions in one array, beside their objects.
-        return (rest - 2 * sessionBytes) / (alone ? 1 : 2);
+        long inCluster = (3 * quarter - Math.min(quarter, RESERVE_BYTES)) / 2 - sessionBytes;
+        // A snapshot that is being written has the sessions a second time.
+        long single =
+                Math.min(heap.maxBytes() - ALONE_RESERVE_BYTES, 2 * quarter + ALONE_EXTRA_BYTES) - 2 * sessionBytes;
+        return alone ? Math.max(inCluster, single) : inCluster;
     }
 
     /** The heap and its limit, for the middle of a sentence. */

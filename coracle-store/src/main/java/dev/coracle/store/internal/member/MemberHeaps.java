@@ -39,7 +39,8 @@ final class MemberHeaps {
             long id = report.member().id();
             stated.put(id, report.isRunning() ? report.heap() : before.getOrDefault(id, Heap.UNKNOWN));
             if (id == self) {
-                sessionBytes = report.sessionBytes();
+                // In whole MiB, so that the limit does not move with each command.
+                sessionBytes = report.sessionBytes() >> 20 << 20;
             }
         }
     }

@@ -18,7 +18,6 @@ import dev.coracle.store.internal.wire.SnapshotFormat;
 import dev.coracle.store.internal.wire.Wire;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -47,7 +46,7 @@ public final class StoreMachine implements QueryableStateMachine<Request, Reply>
         leases = new LeaseTimer(clock);
         waiters = new Waiters(state);
         feed = new ChangeFeed(state, clock.nanoTime());
-        earlier = new EarlierStates(clock);
+        earlier = new EarlierStates(feed);
         gate = new GrowthGate(earlier);
     }
 
@@ -184,19 +183,7 @@ public final class StoreMachine implements QueryableStateMachine<Request, Reply>
 
     @Override
     public PinnedState snapshot() {
-        State pinned = state;
-        earlier.pin(pinned);
-        return new PinnedState() {
-            @Override
-            public void writeTo(OutputStream out) throws IOException {
-                SnapshotFormat.write(pinned, out);
-            }
-
-            @Override
-            public void close() {
-                earlier.pin(null);
-            }
-        };
+        return earlier.pin(state);
     }
 
     @Override

@@ -18,13 +18,13 @@ public record Footprint(long narrow, long wide, long padding) {
     public static final Footprint NONE = objects(0, 0);
 
     /** A lease with its boxed id, its node and its set of keys, and its note in the member's timer. */
-    public static final Footprint LEASE = objects(304, 408);
+    public static final Footprint LEASE = objects(312, 408);
 
     private static final long REGION_BYTES = 1 << 20;
     private static final int ARRAY_HEADER_BYTES = 16;
 
     /** A node of a tree. */
-    private static final Footprint NODE = objects(32, 56);
+    private static final Footprint NODE = objects(40, 56);
 
     private static final Footprint KEY_VALUE = objects(56, 64);
     private static final Footprint BYTE_STRING = objects(24, 24);

@@ -18,7 +18,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.function.IntFunction;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -27,6 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(300)
 class FootprintTest {
     private static final String MEASURED = "measured ";
+    private static final long NOISE_BYTES = 64 << 10;
 
     @ParameterizedTest
     @ValueSource(strings = {"-XX:+UseSerialGC", "-XX:+UseG1GC -XX:-UseCompressedOops"})
@@ -40,8 +40,8 @@ class FootprintTest {
                 output.lines().filter(line -> line.startsWith(MEASURED)).toList();
         assertThat(lines).isNotEmpty().allSatisfy(line -> {
             String[] words = line.split(" ", -1);
-            assertThat(Double.parseDouble(words[3]) / Double.parseDouble(words[1]))
-                    .isBetween(0.97, 1.6);
+            long measured = Long.parseLong(words[1]);
+            assertThat(Long.parseLong(words[3])).isBetween(measured - NOISE_BYTES, measured * 8 / 5 + NOISE_BYTES);
         });
     }
 
@@ -65,22 +65,29 @@ class FootprintTest {
             for (Shape shape : Shape.values()) {
                 scale.weigh(shape);
             }
-            scale.begin();
-            scale.grow(i -> new Request.Grant(0, 60_000));
-            scale.print("leases");
+            scale.weighLeases();
+        }
+
+        private void weighLeases() {
+            begin();
+            while (estimate() < STEP_BYTES) {
+                apply(new Request.Grant(0, 60_000));
+            }
+            print("leases");
         }
 
         private void weigh(Shape shape) throws IOException {
             begin();
-            int count = 0;
+            int keys = 0;
             while (machine.state().live().on(HEAP) < STEP_BYTES) {
-                apply(new Request.Write(Op.all(shape.put(count++, LEASE))));
+                apply(new Request.Write(Op.all(shape.put(keys++, LEASE))));
             }
             print(shape + " with their history");
             compact();
             print(shape + " compacted");
-            int keys = count;
-            grow(i -> new Request.Write(Op.all(shape.put(i % keys, LEASE))));
+            for (int i = 0; i < keys; i++) {
+                apply(new Request.Write(Op.all(shape.put(i, LEASE))));
+            }
             print(shape + " overwritten");
             restore();
             print(shape + " restored");
@@ -98,13 +105,6 @@ class FootprintTest {
             emptyBytes = usedBytes();
             apply(new Request.SetLimits(new StoreLimits(Long.MAX_VALUE, Long.MAX_VALUE)));
             apply(new Request.Grant(LEASE, 60_000));
-        }
-
-        private void grow(IntFunction<Request> commands) {
-            long goal = estimate() + STEP_BYTES;
-            for (int i = 0; estimate() < goal; i++) {
-                apply(commands.apply(i));
-            }
         }
 
         private void apply(Request request) {

@@ -21,15 +21,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A leader's decisions, with a log and a clock that the test drives. */
+/** A leader's decisions, with a log that the test drives. */
 class GrowthGateTest {
     private static final long LEASE = 0x1234_5678_9abcL;
     private static final HeapBudget SMALL = budget(2, 8, false);
 
-    private long nanos;
     private long index;
     private boolean leads = true;
-    private final StoreMachine machine = new StoreMachine(() -> nanos);
+    private final StoreMachine machine = new StoreMachine(() -> 0);
     private final GrowthGate gate = machine.gate();
 
     GrowthGateTest() {
@@ -169,16 +168,18 @@ class GrowthGateTest {
     }
 
     @Test
-    void aMemberThatIsAloneHoldsMoreButWaitsForEarlierStatesToGo() throws Exception {
-        gate.setBudgets(List.of(budget(1, 8, true)), true);
+    void aMemberThatIsAloneHoldsMoreButWaitsForEarlierStatesToGo() {
+        gate.setBudgets(List.of(budget(1, 96, true)), true);
         fill();
-        assertThat(machine.state().liveBytes()).isGreaterThan(2 * SMALL.limitBytes());
-        try (var unused = machine.snapshot()) {
-            run(write(Op.delete(Span.all())));
-            nanos += 3_000_000_000L;
-            assertThatThrownBy(this::fill).hasMessage(Cluster.STARTING);
-            assertThat(machine.state().liveBytes()).isLessThan(1 << 20);
-        }
+        assertThat(machine.state().liveBytes()).isGreaterThan(budget(1, 96, false).limitBytes());
+        var pinned = machine.snapshot();
+        run(write(Op.delete(Span.all())));
+        assertThatThrownBy(this::fill).hasMessage(Cluster.STARTING);
+        machine.feed().sweep(1_000_000_000L);
+        machine.feed().sweep(2_000_000_000L);
+        assertThatThrownBy(this::fill).hasMessage(Cluster.STARTING);
+        assertThat(machine.state().liveBytes()).isLessThan(10 << 20);
+        pinned.close();
         fill();
     }
 
