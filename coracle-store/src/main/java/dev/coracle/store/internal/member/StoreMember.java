@@ -4,6 +4,7 @@ import dev.coracle.ClientSession;
 import dev.coracle.Consistency;
 import dev.coracle.Raft;
 import dev.coracle.World;
+import dev.coracle.store.StoreCapacity;
 import dev.coracle.store.StoreStatus;
 import dev.coracle.store.internal.client.Cluster;
 import dev.coracle.store.internal.model.Reply;
@@ -26,6 +27,7 @@ public final class StoreMember implements Cluster {
     private final World world;
     private final World.Worker ticker;
     private final Questions questions;
+    private final HeapKeeper heaps;
 
     // Confined to the ticker.
     private boolean leads;
@@ -40,6 +42,7 @@ public final class StoreMember implements Cluster {
         ticker = world.threads().worker("coracle-store-leases");
         questions = new Questions(
                 machine.waiters(), machine.leases(), machine.feed().queues(), world.threads(), world.clock());
+        heaps = new HeapKeeper(raft, machine, world.threads().heap(), world.clock().nanoTime());
         machine.open(raft.clusterId(), questions);
         ticker.execute(this::tick);
         var unused = raft.stopped().thenRun(this::stopWorkers);
@@ -59,6 +62,7 @@ public final class StoreMember implements Cluster {
         lead();
         questions.expire();
         machine.feed().sweep(nowNanos);
+        heaps.tick(nowNanos);
     }
 
     private void lead() {
@@ -121,6 +125,11 @@ public final class StoreMember implements Cluster {
     @Override
     public StoreStatus localStatus() {
         return machine.state().status();
+    }
+
+    @Override
+    public Optional<StoreCapacity> capacity() {
+        return Optional.of(machine.capacity());
     }
 
     private void stopWorkers() {
