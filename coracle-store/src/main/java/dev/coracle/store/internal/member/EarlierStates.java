@@ -6,6 +6,7 @@ import dev.coracle.store.internal.model.State;
 import dev.coracle.store.internal.wire.SnapshotFormat;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** What this member's snapshot and watches keep on its heap, although the newest state has dropped it. Thread-safe. */
@@ -25,13 +26,17 @@ final class EarlierStates {
     StateMachine.PinnedState pin(State state) {
         pinned = state;
         return new StateMachine.PinnedState() {
+            /** Released at the end, whoever still refers to this object. */
+            private volatile @Nullable State open = state;
+
             @Override
             public void writeTo(OutputStream out) throws IOException {
-                SnapshotFormat.write(state, out);
+                SnapshotFormat.write(Objects.requireNonNull(open, "the state is not pinned any more"), out);
             }
 
             @Override
             public void close() {
+                open = null;
                 pinned = null;
             }
         };
