@@ -26,7 +26,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,6 +52,7 @@ public final class EtcdServer implements AutoCloseable {
         private @Nullable ServerCredentials tls;
         private Limits limits = Limits.defaults();
         private Duration tick = Duration.ofSeconds(1);
+        private Runnable beforeStep = () -> {};
 
         private Builder(List<URI> listenUrls) {
             this.listenUrls = listenUrls;
@@ -92,6 +92,12 @@ public final class EtcdServer implements AutoCloseable {
             return this;
         }
 
+        /** For tests. */
+        Builder beforeStep(Runnable value) {
+            beforeStep = value;
+            return this;
+        }
+
         /**
          * Opens the ports. It does not wait for a leader. The server closes by itself when the member stops.
          *
@@ -111,7 +117,7 @@ public final class EtcdServer implements AutoCloseable {
         }
 
         private EtcdServer open(Store store) throws IOException {
-            EtcdServer server = new EtcdServer(store, limits, tick);
+            EtcdServer server = new EtcdServer(store, limits, beforeStep);
             try {
                 server.open(this);
             } catch (IOException | RuntimeException | LinkageError e) {
@@ -128,10 +134,10 @@ public final class EtcdServer implements AutoCloseable {
     private final Methods methods;
     private final List<URI> urls = new ArrayList<>();
 
-    private EtcdServer(Store store, Limits limits, Duration tick) {
+    private EtcdServer(Store store, Limits limits, Runnable beforeStep) {
         backend = new Backend(store, readers);
         ports = new ClientPorts(limits);
-        methods = new Methods(limits, tick, () -> backend.raft().leader().isPresent());
+        methods = new Methods(limits, () -> backend.raft().leader().isPresent(), beforeStep);
     }
 
     /**
@@ -164,6 +170,7 @@ public final class EtcdServer implements AutoCloseable {
                                 .map(url -> ClientUrls.reachable(url, raft.raftAddress()))
                                 .toList()
                         : settings.advertisedUrls);
+        ports.repeat(methods::tick, settings.tick);
         ports.repeat(advertiser::tick, settings.tick);
         // Otherwise clients would stay with a member whose watches are silent for ever.
         var unused = raft.stopped()
@@ -175,9 +182,8 @@ public final class EtcdServer implements AutoCloseable {
     }
 
     private void addServices(Limits limits, Advertiser advertiser) {
-        Semaphore watches = new Semaphore(limits.watches());
-        methods.stream("etcdserverpb.Watch/Watch", call -> new WatchStream(backend, call, watches));
-        new KvService(backend).addTo(methods);
+        methods.stream("etcdserverpb.Watch/Watch", call -> new WatchStream(backend, call, limits.responseBytes()));
+        new KvService(backend, limits.responseBytes()).addTo(methods);
         new LeaseService(backend).addTo(methods);
         new LockService(backend).addTo(methods);
         new ElectionService(backend).addTo(methods);
@@ -190,6 +196,11 @@ public final class EtcdServer implements AutoCloseable {
      */
     public List<URI> urls() {
         return List.copyOf(urls);
+    }
+
+    /** For tests: how many calls and streams have a place. */
+    int calls() {
+        return methods.calls();
     }
 
     /** Closes the ports and ends all calls, so that clients turn to other members. The store stays open. */

@@ -6,12 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.TlsFiles;
+import dev.coracle.store.Op;
 import dev.coracle.store.Store;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -29,6 +31,45 @@ class EtcdServerTest extends Served {
     }
 
     @Test
+    void anEmptyStoreHasASize() throws Exception {
+        try (Store empty = Members.found();
+                EtcdServer fresh = EtcdServer.builder(Members.ANY_PORT).start(empty);
+                RawClient asker = new RawClient(fresh)) {
+            Fields status = asker.call(RawClient.STATUS);
+            assertThat(status.number(9)).isPositive().isLessThanOrEqualTo(status.number(3));
+        }
+    }
+
+    @Test
+    void noCallWaitsBehindTheApplicationsCallbacks() throws Exception {
+        Semaphore blocked = new Semaphore(0);
+        int count = 600;
+        Thread tester = Thread.currentThread();
+        try {
+            for (int i = 0; i < count; i++) {
+                var unused = store.keys().put(Op.put("callback", "")).thenRun(() -> {
+                    if (!Thread.currentThread().equals(tester)) {
+                        blocked.acquireUninterruptibly();
+                    }
+                });
+            }
+            Members.until(() ->
+                    client.call(RANGE, 1, "callback").messages(2).stream().anyMatch(entry -> entry.number(4) == count));
+            long lease = grant();
+            String held = client.call(RawClient.LOCK, 1, "busy", 2, lease).text(2);
+            RawClient.Exchange waiter = client.begin(RawClient.LOCK, 1, "busy");
+            Members.until(() -> count("busy") == 2);
+            client.call(RawClient.KEEP_ALIVE, 1, lease);
+            client.call("etcdserverpb.Lease/LeaseTimeToLive", 1, lease);
+            client.call(RawClient.STATUS);
+            client.call(RawClient.UNLOCK, 1, held);
+            assertThat(waiter.end()).isEqualTo(RawClient.OK);
+        } finally {
+            blocked.release(count);
+        }
+    }
+
+    @Test
     void callsThatAreNotServedNameTheAlternative() {
         assertThat(client.failure("etcdserverpb.KV/RangeStream"))
                 .startsWith("UNIMPLEMENTED")
@@ -38,7 +79,7 @@ class EtcdServerTest extends Served {
                 .contains("certificates");
         assertThat(client.failure("etcdserverpb.Cluster/MemberRemove")).contains("coracle cluster remove");
         assertThat(client.failure(MAINTENANCE + "Snapshot")).contains("coracle cluster backup");
-        assertThat(client.failure(MAINTENANCE + "Alarm", 1, 2)).startsWith("UNIMPLEMENTED");
+        assertThat(client.failure(MAINTENANCE + "Alarm", 1, 1)).startsWith("UNIMPLEMENTED");
     }
 
     @Test

@@ -1,18 +1,20 @@
 package dev.coracle.etcd;
 
 import static dev.coracle.etcd.RawClient.RANGE;
+import static dev.coracle.etcd.RawClient.TOO_MANY;
 import static dev.coracle.etcd.RawClient.WATCH;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.etcd.internal.call.Limits;
 import dev.coracle.store.Hold;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class LimitsTest extends Served {
-    private static final String TOO_MANY = "RESOURCE_EXHAUSTED: etcdserver: too many requests";
     private static final int MANY = 100;
     private static final long ROOMY = 1L << 30;
     private static final long TIGHT = 8 << 20;
@@ -123,15 +125,69 @@ class LimitsTest extends Served {
     }
 
     @Test
-    void largeResponsesAreDroppedWhileEarlierOnesAreNotTaken() throws Exception {
-        serve(settings -> settings.limits(new Limits(MANY, MANY, MANY, MANY, 1 << 20)));
-        for (int i = 0; i < 20; i++) {
+    void aClientThatDoesNotReadKeepsNobodyFromReading() throws Exception {
+        // Without ticks nothing is ever reset.
+        serve(settings ->
+                settings.limits(new Limits(MANY, MANY, MANY, MANY, TIGHT)).tick(Duration.ofDays(1)));
+        try (RawClient stalled = new RawClient(server)) {
+            watches(stalled, "model", 40);
+            for (int i = 0; i < 4; i++) {
+                put("model", MEGABYTE);
+                assertThat(client.call(RANGE, 1, "model").message(2).text(5)).isEqualTo(MEGABYTE);
+            }
+        }
+    }
+
+    private static List<RawClient.Exchange> watches(RawClient watcher, String key, int count) {
+        List<RawClient.Exchange> streams = Stream.generate(
+                        () -> watcher.open(WATCH).send(1, Fields.of(1, key)))
+                .limit(count)
+                .toList();
+        streams.forEach(RawClient.Exchange::next);
+        return streams;
+    }
+
+    @Test
+    void watchesObserversAndReadsWaitForRoom() throws Exception {
+        serve(settings ->
+                settings.limits(new Limits(MANY, MANY, MANY, MANY, 2 << 20)).tick(Duration.ofDays(1)));
+        List<RawClient.Exchange> calls = new ArrayList<>(watches(client, "wide/1", 10));
+        put("wide/1", MEGABYTE);
+        for (int i = 0; i < 10; i++) {
+            calls.add(client.begin(RANGE, 1, "wide/1"));
+            calls.add(client.begin(RawClient.OBSERVE, 1, "wide"));
+        }
+        calls.forEach(RawClient.Exchange::request);
+        assertThat(calls).allMatch(call -> call.next().bytes().length > MEGABYTE.length());
+    }
+
+    @Test
+    void aResponseThatIsNotTakenIsResetWhenAnotherNeedsItsRoom() throws Exception {
+        serve(settings ->
+                settings.limits(new Limits(MANY, MANY, MANY, MANY, TIGHT)).tick(Duration.ofMillis(50)));
+        for (int i = 0; i < 8; i++) {
             put("big/" + i, MEGABYTE);
         }
-        RawClient.Exchange stalled = client.begin(RANGE, 1, "big/", 2, "big0");
-        Members.until(() -> client.failure(RANGE, 1, "big/1").contains("dropped"));
-        assertThat(client.failure(RANGE, 1, "small")).startsWith("OK");
-        stalled.cancel();
-        Members.until(() -> client.failure(RANGE, 1, "big/1").startsWith("OK"));
+        try (RawClient stalled = new RawClient(server)) {
+            stalled.call(RANGE, 1, "connects");
+            RawClient.Exchange unread = stalled.begin(RANGE, 1, "big/", 2, "big0");
+            stalled.call(RANGE, 1, "follows it");
+            Members.until(
+                    () -> client.failure(RANGE, 1, "big/", 2, "big0").equals(RawClient.OK) && server.calls() == 0);
+            assertThat(unread.end()).startsWith("INTERNAL");
+        }
+    }
+
+    @Test
+    void theResponseToAWriteIsDroppedIfItFindsNoRoom() throws Exception {
+        serve(settings ->
+                settings.limits(new Limits(MANY, MANY, MANY, MANY, 1 << 20)).tick(Duration.ofDays(1)));
+        for (int i = 0; i < 4; i++) {
+            put("old/" + i, MEGABYTE);
+        }
+        put("small", "v".repeat(10_000));
+        client.begin(RawClient.DELETE, 1, "old/", 2, "old0", 3, true);
+        Members.until(() ->
+                client.failure(RawClient.PUT, 1, "small", 4, true, 5, true).contains("has taken effect"));
     }
 }

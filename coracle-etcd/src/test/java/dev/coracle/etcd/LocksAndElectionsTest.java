@@ -1,18 +1,14 @@
 package dev.coracle.etcd;
 
 import static dev.coracle.etcd.RawClient.LOCK;
+import static dev.coracle.etcd.RawClient.UNLOCK;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import dev.coracle.store.Hold;
-import dev.coracle.store.Span;
-import dev.coracle.store.internal.client.Requests;
-import dev.coracle.store.internal.facade.DefaultStore;
-import dev.coracle.store.internal.model.Request;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class LocksAndElectionsTest extends Served {
-    private static final String UNLOCK = "v3lockpb.Lock/Unlock";
     private static final String ELECTION = "v3electionpb.Election/";
 
     private RawClient.Exchange queue(String method, String name, long lease, int place) throws Exception {
@@ -65,17 +61,29 @@ class LocksAndElectionsTest extends Served {
     }
 
     @Test
-    void aWaiterKeepsItsPlaceWhileTheMemberHasNoRoomForWaits() throws Exception {
-        Fields held = client.call(LOCK, 1, "w", 2, grant());
-        ByteString alarm = ByteString.copyFromUtf8("alarm");
-        Requests requests = ((DefaultStore) store).requests();
-        for (int i = 0; i < 4096; i++) {
-            var unused = requests.polls().poll(new Request.AwaitTurn(Span.of(alarm), alarm, held.revision() + 1));
+    void aCrowdBeyondTheLimitOfPendingRequestsQueuesAndLeavesWhileOtherLocksWork() throws Exception {
+        int crowd = 4_500;
+        AtomicInteger steps = new AtomicInteger();
+        serve(settings -> settings.beforeStep(steps::incrementAndGet));
+        String held = client.call(LOCK, 1, "w", 2, grant()).text(2);
+        RawClient.Exchange heir = queue(LOCK, "w", grant(), 2);
+        long lease = grant();
+        try (RawClient waiters = new RawClient(server)) {
+            for (int i = 0; i < crowd; i++) {
+                waiters.begin(LOCK, 1, "w");
+            }
+            Members.until(() -> passes("other", lease) && count("w") == 2 + crowd);
+            int before = steps.get();
+            client.call(UNLOCK, 1, held);
+            heir.next();
+            assertThat(steps.get() - before).as("the steps of a handover").isLessThan(crowd / 2);
         }
-        RawClient.Exchange waiter = queue(LOCK, "w", grant(), 2);
-        client.call(UNLOCK, 1, held.text(2));
-        put("alarm", "ends the other waits");
-        assertThat(waiter.next().text(2)).startsWith("w/");
+        Members.until(() -> passes("other", lease) && count("w") == 1);
+    }
+
+    private boolean passes(String name, long lease) {
+        return client.failure(UNLOCK, 1, client.call(LOCK, 1, name, 2, lease).text(2))
+                .equals(RawClient.OK);
     }
 
     @Test

@@ -30,16 +30,32 @@ final class RawClient implements AutoCloseable {
     static final String REVOKE = "etcdserverpb.Lease/LeaseRevoke";
     static final String OBSERVE = "v3electionpb.Election/Observe";
     static final String LOCK = "v3lockpb.Lock/Lock";
+    static final String UNLOCK = "v3lockpb.Lock/Unlock";
+    static final String KEEP_ALIVE = "etcdserverpb.Lease/LeaseKeepAlive";
+    static final String STATUS = "etcdserverpb.Maintenance/Status";
+
+    static final String OK = "OK: null";
+    static final String TOO_MANY = "RESOURCE_EXHAUSTED: etcdserver: too many requests";
 
     private final ManagedChannel channel;
     private final Metadata headers = new Metadata();
+    private CallOptions options = CallOptions.DEFAULT;
 
     RawClient(EtcdServer server) {
         this(server, InsecureChannelCredentials.create());
     }
 
     RawClient(EtcdServer server, ChannelCredentials credentials) {
-        channel = Grpc.newChannelBuilder(server.urls().get(0).getAuthority(), credentials)
+        this(server.urls().get(0).getAuthority(), credentials);
+    }
+
+    RawClient(String address) {
+        this(address, InsecureChannelCredentials.create());
+    }
+
+    private RawClient(String address, ChannelCredentials credentials) {
+        channel = Grpc.newChannelBuilder(address, credentials)
+                .directExecutor()
                 .maxInboundMessageSize(Integer.MAX_VALUE)
                 .build();
     }
@@ -49,9 +65,14 @@ final class RawClient implements AutoCloseable {
         return this;
     }
 
+    RawClient waitingForConnection() {
+        options = options.withWaitForReady();
+        return this;
+    }
+
     Exchange open(String method) {
-        return new Exchange(channel.newCall(
-                BytesMarshaller.method(method, MethodDescriptor.MethodType.BIDI_STREAMING), CallOptions.DEFAULT));
+        return new Exchange(
+                channel.newCall(BytesMarshaller.method(method, MethodDescriptor.MethodType.BIDI_STREAMING), options));
     }
 
     /** Sends the only request of a call. */
@@ -62,7 +83,7 @@ final class RawClient implements AutoCloseable {
     Fields call(String method, Object... fields) {
         Exchange exchange = begin(method, fields);
         Fields response = exchange.next();
-        assertThat(exchange.end()).isEqualTo("OK: null");
+        assertThat(exchange.end()).isEqualTo(OK);
         return response;
     }
 
@@ -83,6 +104,7 @@ final class RawClient implements AutoCloseable {
 
         private final ClientCall<byte[], byte[]> call;
         private final BlockingQueue<Object> incoming = new LinkedBlockingQueue<>();
+        private boolean requested;
 
         private Exchange(ClientCall<byte[], byte[]> call) {
             this.call = call;
@@ -132,8 +154,18 @@ final class RawClient implements AutoCloseable {
             return taken instanceof String status ? status : end();
         }
 
-        private Object take() {
-            call.request(1);
+        /** Takes the next response from the server when it comes, without waiting for it. */
+        void request() {
+            if (!requested) {
+                requested = true;
+                call.request(1);
+            }
+        }
+
+        /** The next response, or the code and the text of the status. */
+        Object take() {
+            request();
+            requested = false;
             try {
                 return Objects.requireNonNull(incoming.poll(60, TimeUnit.SECONDS), "the server has not answered");
             } catch (InterruptedException e) {

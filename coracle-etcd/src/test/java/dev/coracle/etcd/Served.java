@@ -47,7 +47,8 @@ abstract class Served {
 
     /** The number of keys below {@code name/}. */
     long count(String name) {
-        return client.call(RawClient.RANGE, 1, name + "/", 2, name + "0").number(4);
+        return client.call(RawClient.RANGE, 1, name + "/", 2, name + "0", 9, true)
+                .number(4);
     }
 
     @AfterEach

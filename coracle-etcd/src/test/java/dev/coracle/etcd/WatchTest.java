@@ -5,6 +5,7 @@ import static dev.coracle.etcd.RawClient.DELETE;
 import static dev.coracle.etcd.RawClient.WATCH;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.etcd.internal.call.Limits;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -136,6 +137,32 @@ class WatchTest extends Served {
                 .allMatch(fragment -> fragment.messages(EVENTS).size() == 1)
                 .map(fragment -> fragment.flag(7))
                 .containsExactly(true, true, false);
+    }
+
+    @Test
+    void aRevisionTooLargeForAResponseEndsOnlyTheWatchesWithoutFragments() throws Exception {
+        serve(settings -> settings.limits(new Limits(10, 10, 10, 10, 2 << 20)));
+        for (int i = 0; i < 3; i++) {
+            put("huge/" + i, "v".repeat(1_000_000));
+        }
+        long before = put("huge/small", "");
+        long revision = client.call(DELETE, 1, "huge/", 2, "huge0").revision();
+        RawClient.Exchange whole = watch(1, "huge/", 2, "huge0", 3, before, 6, true);
+        assertThat(events(whole, 1)).map(WatchTest::revisionOf).containsExactly(before);
+        Fields end = whole.next();
+        assertThat(end.flag(CANCELED)).isTrue();
+        assertThat(end.number(5)).isEqualTo(revision + 1);
+        assertThat(end.text(6)).contains("fragment");
+        assertThat(events(watch(1, "huge/", 2, "huge0", 3, revision), 4)).hasSize(4);
+
+        RawClient.Exchange split = watch(1, "huge/", 2, "huge0", 3, revision, 6, true, 8, true);
+        assertThat(split.next().flag(7)).isTrue();
+        split.send(3, Fields.of());
+        client.call(COMPACT, 1, put("other", ""));
+        assertThat(List.of(split.next(), split.next(), split.next()))
+                .as("the rest, in spite of the compaction, and only then the progress")
+                .map(response -> response.messages(EVENTS).size())
+                .containsExactly(1, 2, 0);
     }
 
     @Test

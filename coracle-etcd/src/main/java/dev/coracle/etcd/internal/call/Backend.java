@@ -2,11 +2,15 @@ package dev.coracle.etcd.internal.call;
 
 import dev.coracle.Consistency;
 import dev.coracle.Raft;
+import dev.coracle.RaftException;
 import dev.coracle.etcd.internal.wire.Body;
 import dev.coracle.etcd.internal.wire.Header;
+import dev.coracle.etcd.internal.wire.Response;
 import dev.coracle.store.Op;
 import dev.coracle.store.Result;
 import dev.coracle.store.Store;
+import dev.coracle.store.StoreCapacity;
+import dev.coracle.store.internal.client.Failures;
 import dev.coracle.store.internal.client.Requests;
 import dev.coracle.store.internal.facade.DefaultStore;
 import dev.coracle.store.internal.member.ChangeFeed;
@@ -17,11 +21,13 @@ import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.State;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /** The member whose store is served. Its futures complete on the member's own threads, so their callbacks must be short. */
 public final class Backend {
     private final Raft<?, ?, ?> raft;
+    private final StoreMember member;
     private final StoreMachine machine;
     private final Requests requests;
     private final Executor readers;
@@ -34,10 +40,11 @@ public final class Backend {
      * @throws IllegalArgumentException if the store has no member in this process
      */
     public Backend(Store store, Executor readers) {
-        if (!(store instanceof DefaultStore own && own.cluster() instanceof StoreMember member)) {
+        if (!(store instanceof DefaultStore own && own.cluster() instanceof StoreMember local)) {
             throw new IllegalArgumentException(
                     "store: it must have a member in this process; use Store.start, not Store.connect");
         }
+        member = local;
         raft = member.member().orElseThrow();
         machine = member.machine();
         requests = own.requests();
@@ -69,8 +76,8 @@ public final class Backend {
         return header(localState().revision());
     }
 
-    /** Encodes the response to a command that has only a header. */
-    public byte[] done(Reply reply) {
+    /** The response to a command that has only a header. */
+    public Response done(Reply reply) {
         return header(((Reply.Done) reply).revision()).with(Body.EMPTY);
     }
 
@@ -91,32 +98,57 @@ public final class Backend {
                 : requests.ask(new Request.Status()).thenApply(unused -> machine.state());
     }
 
-    /** Proposes a command once. As in etcd, the client learns if its outcome is unknown. */
+    /** Whether the store refuses to grow, because of its limit or of a member's heap. */
+    public boolean refusesGrowth() {
+        return member.capacity().map(StoreCapacity::growthRefused).orElse(false);
+    }
+
+    /** Proposes a command outside of a session. If the leader hangs, it ends with the request timeout, as in etcd. */
     public CompletableFuture<Reply> propose(Request.Command command) {
         return requests.propose(command, requests.timeout());
     }
 
-    /** Runs a transaction in a session, so that it takes effect once even if the leader changes. Its result must be small. */
+    /** Proposes a command in a session, which follows a change of leader and applies it once. Its result should be small. */
+    public CompletableFuture<Reply> once(Request.Command command) {
+        return requests.once(command, requests.timeout());
+    }
+
+    /** Renews a lease. That follows a change of leader too, but needs no session and no place among the pending requests. */
+    public CompletableFuture<Reply> renew(long id) {
+        return requests.repeat(new Request.Renew(id), requests.timeout());
+    }
+
+    /** Runs a step of a lock or an election by {@link #once}. If other requests have overloaded the member, it tries again. */
     public CompletableFuture<Result.Txn> runOnce(Op.Txn txn) {
-        return requests.once(new Request.Write(txn), requests.timeout())
+        return repeat(() -> once(new Request.Write(txn)), Backend::isOverload, deadlineNanos())
                 .thenApply(reply -> ((Reply.Ran) reply).result());
+    }
+
+    private static boolean isOverload(Throwable failure) {
+        return Failures.cause(failure) instanceof RaftException raft
+                && raft.kind() == RaftException.Kind.OVERLOADED
+                && !Failures.isUnknown(raft);
     }
 
     /** Repeats a request that does no harm twice, while it fails for a passing reason and the request timeout lasts. */
     public <T> CompletableFuture<T> repeating(Supplier<CompletableFuture<T>> request) {
-        CompletableFuture<T> outcome = new CompletableFuture<>();
-        repeat(request, System.nanoTime() + requests.timeout().toNanos(), outcome);
-        return outcome;
+        return repeat(request, failure -> true, deadlineNanos());
     }
 
-    private <T> void repeat(Supplier<CompletableFuture<T>> request, long deadlineNanos, CompletableFuture<T> outcome) {
-        var unused = request.get().whenComplete((value, failure) -> {
-            if (failure == null) {
-                outcome.complete(value);
-            } else if (System.nanoTime() - deadlineNanos >= 0
-                    || !requests.maybeRetry(failure, () -> repeat(request, deadlineNanos, outcome))) {
-                outcome.completeExceptionally(failure);
+    private long deadlineNanos() {
+        return System.nanoTime() + requests.timeout().toNanos();
+    }
+
+    private <T> CompletableFuture<T> repeat(
+            Supplier<CompletableFuture<T>> request, Predicate<Throwable> harmless, long deadlineNanos) {
+        return request.get().exceptionallyCompose(failure -> {
+            CompletableFuture<Boolean> pause = new CompletableFuture<>();
+            if (!harmless.test(failure) || !requests.maybeRetry(failure, () -> pause.complete(true))) {
+                return CompletableFuture.failedFuture(failure);
             }
+            return System.nanoTime() - deadlineNanos < 0
+                    ? pause.thenCompose(unused -> repeat(request, harmless, deadlineNanos))
+                    : CompletableFuture.failedFuture(Errors.ofPassing(failure).asRuntimeException());
         });
     }
 

@@ -16,7 +16,10 @@ final class Budget {
     /** Half of this has room for a window and the largest message. */
     private static final long MIN_BYTES = 8 << 20;
 
-    /** A connection that holds no more than this is not blamed while the memory of evicted calls is still taken. */
+    /**
+     * A connection that holds no more than this may use a reserve of an eighth more, and is not blamed while the memory of evicted
+     * calls is still taken.
+     */
     private static final int MODEST_BYTES = 32 << 10;
 
     private final long maxBytes;
@@ -104,9 +107,13 @@ final class Budget {
             if (share.bytes > maxBytes / 2 || (flooded && share.bytes + share.evictedBytes > MODEST_BYTES)) {
                 evict();
             }
-            while (usedBytes > maxBytes) {
-                Collections.max(evictable, Comparator.comparingLong(claim -> claim.bytes))
-                        .evict();
+            while (usedBytes > maxBytes && !evictable.isEmpty()) {
+                Claim largest = Collections.max(evictable, Comparator.comparingLong(claim -> claim.bytes));
+                // Pinned calls, such as waiters with long values, may keep the whole for any time.
+                if (largest.share.bytes <= MODEST_BYTES && usedBytes <= maxBytes + maxBytes / 8) {
+                    break;
+                }
+                largest.evict();
             }
         }
 

@@ -1,15 +1,13 @@
 package dev.coracle.etcd.internal.call;
 
-import io.grpc.Drainable;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
 import java.io.UncheckedIOException;
 
-/** Passes messages between gRPC and the services as plain bytes. */
+/** Passes messages on as plain bytes. */
 public final class BytesMarshaller implements MethodDescriptor.Marshaller<byte[]> {
     private static final BytesMarshaller INSTANCE = new BytesMarshaller();
 
@@ -25,7 +23,7 @@ public final class BytesMarshaller implements MethodDescriptor.Marshaller<byte[]
 
     @Override
     public InputStream stream(byte[] message) {
-        return new Source(message);
+        return new ByteArrayInputStream(message);
     }
 
     @Override
@@ -35,18 +33,6 @@ public final class BytesMarshaller implements MethodDescriptor.Marshaller<byte[]
             return in instanceof KnownLength ? in.readNBytes(in.available()) : in.readAllBytes();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
-        }
-    }
-
-    /** gRPC would copy any other stream through a buffer of its own. */
-    private static final class Source extends ByteArrayInputStream implements KnownLength, Drainable {
-        Source(byte[] bytes) {
-            super(bytes);
-        }
-
-        @Override
-        public int drainTo(OutputStream out) throws IOException {
-            return (int) transferTo(out);
         }
     }
 }

@@ -48,7 +48,15 @@ public final class Errors {
             return STOPPED;
         }
         LOG.error("a call of etcd's API failed unexpectedly", cause);
-        return Status.INTERNAL.withDescription("the call failed unexpectedly; the member's log says how");
+        return cause instanceof OutOfMemoryError
+                ? Status.UNAVAILABLE.withDescription("the member ran out of memory; a write may have taken effect")
+                : Status.INTERNAL.withDescription("the call failed unexpectedly; the member's log says how");
+    }
+
+    /** The status for a passing failure that has lasted too long. Clients take only one code as a reason to try again. */
+    static Status ofPassing(Throwable failure) {
+        Status status = of(failure);
+        return status.getCode() == Status.Code.UNAVAILABLE ? status : TIMED_OUT;
     }
 
     private static Status ofRefusal(StoreException refusal) {
@@ -76,6 +84,7 @@ public final class Errors {
         if (failure.certainty() == RaftException.Certainty.UNKNOWN) {
             return TIMED_OUT;
         }
+        boolean passing = failure.certainty() == RaftException.Certainty.RETRY;
         return switch (failure.kind()) {
             case NO_LEADER -> NO_LEADER;
             case TRANSFERRING, LOST -> etcd(Status.UNAVAILABLE, "leader changed");
@@ -84,8 +93,9 @@ public final class Errors {
             case TOO_LARGE -> TOO_LARGE;
             case STOPPED -> STOPPED;
             case UNKNOWN, TIMED_OUT, SESSION_EXPIRED, RESULT_GONE -> TIMED_OUT;
-            case REFUSED -> Status.FAILED_PRECONDITION.withDescription(failure.getMessage());
-            case APPLICATION -> Status.INTERNAL.withDescription(failure.getMessage());
+            case REFUSED ->
+                (passing ? Status.UNAVAILABLE : Status.FAILED_PRECONDITION).withDescription(failure.getMessage());
+            case APPLICATION -> (passing ? Status.UNAVAILABLE : Status.INTERNAL).withDescription(failure.getMessage());
         };
     }
 

@@ -34,15 +34,13 @@ final class Inbound extends Http2FrameListenerDecorator {
 
     private final Http2ConnectionHandler handler;
     private final Http2Connection.PropertyKey key;
-    private final Budget.Share calls;
-    private final Budget.Share streams;
+    private final Connection connection;
     private int admittedCalls;
 
-    Inbound(Http2ConnectionHandler handler, Budget calls, Budget streams) {
+    Inbound(Http2ConnectionHandler handler, Connection connection) {
         super(handler.decoder().frameListener());
         this.handler = handler;
-        this.calls = calls.new Share();
-        this.streams = streams.new Share();
+        this.connection = connection;
         // Otherwise the buffer that joins split frames grows with every read of a turn.
         handler.setDiscardAfterReads(1);
         key = handler.connection().newKey();
@@ -101,6 +99,16 @@ final class Inbound extends Http2FrameListenerDecorator {
         }
     }
 
+    @Override
+    public void onWindowUpdateRead(ChannelHandlerContext context, int id, int increment) throws Http2Exception {
+        Http2Stream stream = handler.connection().stream(id);
+        Intake intake = stream == null ? null : stream.getProperty(key);
+        if (intake != null) {
+            intake.untouchedWindow += increment;
+        }
+        super.onWindowUpdateRead(context, id, increment);
+    }
+
     /** The requests of one call, from their arrival until it asks for the next one or is done. */
     final class Intake {
         private final ChannelHandlerContext context;
@@ -113,6 +121,9 @@ final class Inbound extends Http2FrameListenerDecorator {
         private int requestBytes;
         private boolean unary;
         private boolean done;
+
+        /** What the window for responses would be if nothing had been sent since {@link #hasSentMore}. */
+        private long untouchedWindow;
 
         /** Both are null if the call was refused at once. */
         private @Nullable Call call;
@@ -128,12 +139,24 @@ final class Inbound extends Http2FrameListenerDecorator {
             return context.executor();
         }
 
+        Connection connection() {
+            return connection;
+        }
+
+        /** Whether any bytes of responses have gone to the socket since the last call of this method. */
+        boolean hasSentMore() {
+            long before = untouchedWindow;
+            untouchedWindow = handler.encoder().flowController().windowSize(stream);
+            return untouchedWindow != before;
+        }
+
         /** Lets data in for a call. Without this, it is dropped. */
         void open(Call admitted, boolean isUnary) {
+            claim = (isUnary ? connection.callRequests : connection.streamRequests)
+                    .newClaim(() -> admitted.execute(() -> refuse(admitted)));
             admittedCalls++;
             call = admitted;
             unary = isUnary;
-            claim = (unary ? calls : streams).newClaim(() -> admitted.execute(() -> refuse(admitted)));
         }
 
         /** Whether the call is about to be refused. */
@@ -170,10 +193,12 @@ final class Inbound extends Http2FrameListenerDecorator {
 
         /** Gives all memory back, after the call has ended. */
         void release() {
-            admittedCalls--;
-            frames.clear();
-            frameBytes = 0;
-            onServed();
+            if (call != null) {
+                frames.clear();
+                frameBytes = 0;
+                onServed();
+                admittedCalls--;
+            }
         }
 
         private boolean recount() {
@@ -193,7 +218,8 @@ final class Inbound extends Http2FrameListenerDecorator {
             });
         }
 
-        private void reset(Http2Error error) {
+        /** Ends the stream at once, and drops what is queued for it. */
+        void reset(Http2Error error) {
             try {
                 // gRPC frees a call when it hears of a reset, whether or not the socket takes ours.
                 listener.onRstStreamRead(context, stream.id(), Http2Error.CANCEL.code());
@@ -201,6 +227,8 @@ final class Inbound extends Http2FrameListenerDecorator {
                 handler.onError(context, false, e);
             }
             var unused = handler.resetStream(context, stream.id(), error.code(), context.newPromise());
+            // Netty would keep the queued responses until the socket has taken the reset.
+            handler.closeStream(stream, context.newSucceededFuture());
             handler.flush(context);
         }
     }

@@ -1,7 +1,7 @@
 package dev.coracle.etcd.internal.call;
 
-import dev.coracle.codec.CodecException;
 import dev.coracle.etcd.internal.wire.Parser;
+import dev.coracle.etcd.internal.wire.Response;
 import dev.coracle.transport.grpc.internal.support.ReadyThresholds;
 import io.grpc.HandlerRegistry;
 import io.grpc.Metadata;
@@ -10,17 +10,12 @@ import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
-import io.netty.util.concurrent.EventExecutor;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -30,11 +25,8 @@ public final class Methods extends HandlerRegistry {
     /** Answers a request. It runs on an event loop, so it must not block. */
     @FunctionalInterface
     public interface Unary<T> {
-        CompletableFuture<byte[]> answer(T request, Call call);
+        CompletableFuture<Response> answer(T request, Call call);
     }
-
-    /** As in etcd, a stream that requires a leader outlasts an ordinary election. */
-    private static final int MAX_LEADERLESS_TICKS = 3;
 
     /**
      * gRPC queues 32 KiB of responses for a call before it is no longer ready, and tiny ones take ten times their size. Only so
@@ -47,50 +39,44 @@ public final class Methods extends HandlerRegistry {
     private static final Metadata.Key<String> HAS_LEADER =
             Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
 
-    private final Map<String, ServerMethodDefinition<byte[], byte[]>> methods = new HashMap<>();
+    private final Map<String, ServerMethodDefinition<byte[], Response>> methods = new HashMap<>();
+    private final Connection.Capacity capacity;
     private final BooleanSupplier knowsLeader;
-    private final Duration tick;
-    private final Semaphore calls;
-    private final Semaphore streams;
+    private final Runnable beforeStep;
     private final Semaphore longQueues = new Semaphore(MAX_LONG_QUEUES);
-    private final Budget callBudget;
-    private final Budget streamBudget;
-    private final long maxUnsentBytes;
-    private final AtomicLong unsentBytes = new AtomicLong();
-    private final Set<Call> open = ConcurrentHashMap.newKeySet();
+
+    /** The calls that have a place. */
+    private final Set<CallListener> listeners = ConcurrentHashMap.newKeySet();
+
     private volatile boolean stopped;
 
-    /** Calls {@link StreamHandler#onTick} once per {@code tick}. */
-    public Methods(Limits limits, Duration tick, BooleanSupplier knowsLeader) {
+    /** @param beforeStep runs before each step of a call, so that tests can make it fail */
+    public Methods(Limits limits, BooleanSupplier knowsLeader, Runnable beforeStep) {
         this.knowsLeader = knowsLeader;
-        this.tick = tick;
-        calls = new Semaphore(limits.calls());
-        streams = new Semaphore(limits.streams());
-        callBudget = new Budget(limits.bufferedBytes());
-        streamBudget = new Budget(limits.bufferedBytes());
-        maxUnsentBytes = limits.bufferedBytes();
+        this.beforeStep = beforeStep;
+        capacity = new Connection.Capacity(limits);
     }
 
     /** Counts the requests of a connection. It must be called before the connection's first frame is read. */
     public void admit(Http2ConnectionHandler connection) {
-        connection.decoder().frameListener(new Inbound(connection, callBudget, streamBudget));
+        connection.decoder().frameListener(new Inbound(connection, new Connection(capacity)));
     }
 
     public <T> void unary(String name, Parser<T> parser, Unary<T> method) {
-        add(name, MethodType.UNARY, calls, (call, loop, needsLeader) -> new UnaryListener<>(call, parser, method));
+        add(name, MethodType.UNARY, (admitted, needsLeader) -> new UnaryListener<>(admitted, parser, method));
     }
 
     public void stream(String name, Function<Call, StreamHandler> method) {
         add(
                 name,
                 MethodType.BIDI_STREAMING,
-                streams,
-                (call, loop, needsLeader) -> new StreamListener(call, loop, needsLeader, method.apply(call)));
+                (admitted, needsLeader) ->
+                        new StreamListener(admitted, method, () -> needsLeader && !knowsLeader.getAsBoolean()));
     }
 
     @Override
     public ServerMethodDefinition<?, ?> lookupMethod(String name, @Nullable String authority) {
-        ServerMethodDefinition<byte[], byte[]> served = methods.get(name);
+        ServerMethodDefinition<byte[], Response> served = methods.get(name);
         return served != null
                 ? served
                 : ServerMethodDefinition.create(
@@ -98,175 +84,83 @@ public final class Methods extends HandlerRegistry {
                         (grpc, headers) -> refuse(grpc, Unserved.status(name)));
     }
 
+    /** Gives all calls their tick, about once a second. They have no timers of their own, which one failure could stop. */
+    public void tick() {
+        if (!stopped) {
+            listeners.forEach(CallListener::maybeScheduleTick);
+        }
+    }
+
+    public int calls() {
+        return listeners.size();
+    }
+
     /** Ends all calls as unavailable. If gRPC canceled them instead, clients would not resume their watches elsewhere. */
     public void stop() {
         stopped = true;
-        open.forEach(call -> call.execute(() -> call.close(Errors.STOPPED)));
+        listeners.forEach(listener -> listener.call.execute(() -> listener.call.close(Errors.STOPPED)));
     }
 
     private interface ListenerFactory {
-        Listener create(Call call, EventExecutor loop, boolean needsLeader);
+        CallListener create(CallListener.Admitted admitted, boolean needsLeader);
     }
 
-    private void add(String name, MethodType type, Semaphore places, ListenerFactory listeners) {
-        methods.put(name, ServerMethodDefinition.create(BytesMarshaller.method(name, type), (grpc, headers) -> {
-            boolean needsLeader = "true".equals(headers.get(HAS_LEADER));
-            if (needsLeader && !knowsLeader.getAsBoolean()) {
-                return refuse(grpc, Errors.NO_LEADER);
-            }
-            Inbound.Intake intake = Inbound.opening();
-            if (!places.tryAcquire()) {
-                return refuse(grpc, Errors.TOO_MANY_REQUESTS);
-            }
-            Call call = new Call(grpc, intake, unsentBytes, maxUnsentBytes);
-            intake.open(call, type == MethodType.UNARY);
-            if (type != MethodType.UNARY && longQueues.tryAcquire()) {
-                call.whenEnded(longQueues::release);
-            } else {
-                ReadyThresholds.set(grpc, SHORT_QUEUE_BYTES);
-            }
-            Listener listener = listeners.create(call, intake.loop(), needsLeader);
-            open.add(call);
-            call.whenEnded(() -> {
-                open.remove(call);
-                listener.whenIdle(() -> {
-                    intake.release();
-                    places.release();
-                });
-            });
-            if (stopped) {
-                call.close(Errors.STOPPED);
-            } else {
-                call.requestNext();
-            }
-            return listener;
-        }));
+    private void add(String name, MethodType type, ListenerFactory factory) {
+        methods.put(
+                name,
+                ServerMethodDefinition.create(
+                        ResponseMarshaller.method(name, type),
+                        (grpc, headers) -> begin(grpc, headers, type == MethodType.UNARY, factory)));
     }
 
-    private static ServerCall.Listener<byte[]> refuse(ServerCall<byte[], byte[]> grpc, Status status) {
+    /** If this throws, gRPC ends the call. */
+    private ServerCall.Listener<byte[]> begin(
+            ServerCall<byte[], Response> grpc, Metadata headers, boolean unary, ListenerFactory factory) {
+        boolean needsLeader = "true".equals(headers.get(HAS_LEADER));
+        if (needsLeader && !knowsLeader.getAsBoolean()) {
+            return refuse(grpc, Errors.NO_LEADER);
+        }
+        Inbound.Intake intake = Inbound.opening();
+        Places.Share places = unary ? intake.connection().calls : intake.connection().streams;
+        CallListener listener = factory.create(
+                new CallListener.Admitted(grpc, intake, beforeStep, released -> {
+                    places.release(1);
+                    listeners.remove(released);
+                }),
+                needsLeader);
+        Call call = listener.call;
+        Runnable start = () -> {
+            listeners.add(listener);
+            intake.open(call, unary);
+            start(grpc, call, unary);
+        };
+        // Nothing may throw from here on: the place comes back only if gRPC gets the listener.
+        if (!places.maybeTake(1)) {
+            return refuse(grpc, Errors.TOO_MANY_REQUESTS);
+        }
+        try {
+            start.run();
+        } catch (RuntimeException | Error e) {
+            call.fail(e);
+        }
+        return listener;
+    }
+
+    private void start(ServerCall<?, ?> grpc, Call call, boolean unary) {
+        if (!unary && longQueues.tryAcquire()) {
+            call.whenEnded(longQueues::release);
+        } else {
+            ReadyThresholds.set(grpc, SHORT_QUEUE_BYTES);
+        }
+        if (stopped) {
+            call.close(Errors.STOPPED);
+        } else {
+            call.guard(call::requestNext);
+        }
+    }
+
+    private static ServerCall.Listener<byte[]> refuse(ServerCall<?, ?> grpc, Status status) {
         grpc.close(status, new Metadata());
         return new ServerCall.Listener<>() {};
-    }
-
-    private abstract static class Listener extends ServerCall.Listener<byte[]> {
-        final Call call;
-
-        Listener(Call call) {
-            this.call = call;
-        }
-
-        abstract void handle(byte[] request) throws CodecException;
-
-        /** Runs a task on the event loop when a call that has ended has no more work under way. */
-        abstract void whenIdle(Runnable task);
-
-        @Override
-        public void onMessage(byte[] request) {
-            try {
-                if (call.isOpen() && call.intake().maybeServe(request.length)) {
-                    handle(request);
-                }
-            } catch (CodecException | RuntimeException e) {
-                call.close(Errors.of(e));
-            }
-        }
-
-        @Override
-        public void onComplete() {
-            call.onEnded();
-        }
-
-        @Override
-        public void onCancel() {
-            call.onEnded();
-        }
-    }
-
-    private static final class UnaryListener<T> extends Listener {
-        private final Parser<T> parser;
-        private final Unary<T> method;
-        private @Nullable CompletableFuture<byte[]> answer;
-
-        UnaryListener(Call call, Parser<T> parser, Unary<T> method) {
-            super(call);
-            this.parser = parser;
-            this.method = method;
-        }
-
-        @Override
-        void handle(byte[] request) throws CodecException {
-            answer = method.answer(parser.parse(request), call);
-            call.whenDone(answer, response -> {
-                if (call.send(response)) {
-                    call.close(Status.OK);
-                }
-            });
-        }
-
-        @Override
-        public void onHalfClose() {
-            if (answer == null && !call.intake().isEvicted()) {
-                call.close(Status.INVALID_ARGUMENT.withDescription("request: it is missing; send one message"));
-            }
-        }
-
-        /** A canceled call keeps its place and its bytes until its work is done, or canceling would get around the limits. */
-        @Override
-        void whenIdle(Runnable task) {
-            if (answer == null || answer.isDone()) {
-                task.run();
-            } else {
-                var unused = answer.whenComplete((response, failure) -> call.execute(task));
-            }
-        }
-    }
-
-    private final class StreamListener extends Listener {
-        private final StreamHandler handler;
-        private final boolean needsLeader;
-        private final Future<?> ticks;
-        private int leaderlessTicks;
-
-        StreamListener(Call call, EventExecutor loop, boolean needsLeader, StreamHandler handler) {
-            super(call);
-            this.handler = handler;
-            this.needsLeader = needsLeader;
-            ticks = loop.scheduleWithFixedDelay(
-                    () -> call.guard(this::onTick), tick.toNanos(), tick.toNanos(), TimeUnit.NANOSECONDS);
-        }
-
-        private void onTick() {
-            leaderlessTicks = needsLeader && !knowsLeader.getAsBoolean() ? leaderlessTicks + 1 : 0;
-            if (leaderlessTicks > MAX_LEADERLESS_TICKS) {
-                call.close(Errors.NO_LEADER);
-            } else {
-                handler.onTick();
-            }
-        }
-
-        @Override
-        void handle(byte[] request) throws CodecException {
-            handler.onRequest(request);
-        }
-
-        @Override
-        public void onHalfClose() {
-            // An evicted call has dropped a request, and must not end as if all were answered.
-            if (!call.intake().isEvicted()) {
-                call.guard(handler::onHalfClose);
-            }
-        }
-
-        @Override
-        public void onReady() {
-            call.onDrained();
-            call.guard(handler::onReady);
-        }
-
-        @Override
-        void whenIdle(Runnable task) {
-            ticks.cancel(false);
-            task.run();
-        }
     }
 }

@@ -9,7 +9,7 @@ public interface StreamHandler {
     /** The client sends no more requests. */
     default void onHalfClose() {}
 
-    /** The client has taken what was sent. */
+    /** The client has taken what was sent, or there is room for a response that had to wait. */
     void onReady();
 
     /** Called about once a second. */

@@ -26,7 +26,7 @@ public final class Unserved {
             case "etcdserverpb.Maintenance/Hash", "etcdserverpb.Maintenance/HashKV" -> "use 'coracle cluster verify'";
             case "etcdserverpb.Maintenance/Downgrade" -> "restart the members one by one with the other version";
             case "etcdserverpb.Maintenance/Alarm" ->
-                "alarms can only be listed; a full store accepts writes again as soon as keys are deleted";
+                "alarms cannot be raised; NOSPACE is listed by itself while the store is full";
             default -> "it serves KV, Watch, Lease, Lock, Election, MemberList and Status";
         };
     }

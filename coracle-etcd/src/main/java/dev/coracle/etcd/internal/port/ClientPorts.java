@@ -71,9 +71,21 @@ public final class ClientPorts {
         loops = NetworkThreads.newEventLoops("coracle-etcd", Math.max(1, threads));
     }
 
-    /** Runs a short task now and then periodically, until the ports close. */
+    /** Runs a short task now and then periodically, until the ports close, whatever it throws. */
     public void repeat(Runnable task, Duration period) {
-        var unused = loops.scheduleWithFixedDelay(task, 0, period.toNanos(), TimeUnit.NANOSECONDS);
+        var unused = loops.scheduleWithFixedDelay(() -> runLogging(task), 0, period.toNanos(), TimeUnit.NANOSECONDS);
+    }
+
+    private static void runLogging(Runnable task) {
+        try {
+            task.run();
+        } catch (RuntimeException | Error e) {
+            try {
+                LOG.error("a periodic task of etcd's API failed, and will run again", e);
+            } catch (Error ignored) {
+                // There is no memory for the log either. Netty would never run a task again that has thrown.
+            }
+        }
     }
 
     /** Listens at a URL, and returns the port. */

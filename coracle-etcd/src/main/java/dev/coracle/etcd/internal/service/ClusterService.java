@@ -7,6 +7,7 @@ import dev.coracle.etcd.internal.call.Methods;
 import dev.coracle.etcd.internal.call.Unserved;
 import dev.coracle.etcd.internal.wire.Body;
 import dev.coracle.etcd.internal.wire.Parsers;
+import dev.coracle.etcd.internal.wire.Response;
 import dev.coracle.etcd.internal.wire.Responses;
 import dev.coracle.store.StoreStatus;
 import java.util.List;
@@ -16,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 public final class ClusterService {
     private static final String MAINTENANCE = "etcdserverpb.Maintenance/";
     private static final long LIST_ALARMS = 0;
+    private static final long DISARM = 2;
 
     private final Backend backend;
     private final Advertiser advertiser;
@@ -34,13 +36,14 @@ public final class ClusterService {
         methods.unary(MAINTENANCE + "Defragment", bytes -> bytes, (unused, call) -> headerOnly());
     }
 
-    private CompletableFuture<byte[]> members(long linearizable, Call call) {
+    private CompletableFuture<Response> members(long linearizable, Call call) {
+        call.allowRepetition();
         return (linearizable != 0 ? backend.latestState() : CompletableFuture.completedFuture(backend.localState()))
                 .thenApply(state -> backend.header(state.revision())
                         .with(Responses.members(backend.raft().members(), member -> advertiser.urlsOf(member, state))));
     }
 
-    private CompletableFuture<byte[]> status() {
+    private CompletableFuture<Response> status() {
         return backend.raft().statusAsync().thenApply(raft -> {
             StoreStatus store = backend.localState().status();
             List<String> errors =
@@ -49,15 +52,23 @@ public final class ClusterService {
         });
     }
 
-    /** There are never any alarms: a full store refuses growth only while it is full. */
-    private CompletableFuture<byte[]> alarms(long action, Call call) {
-        if (action != LIST_ALARMS) {
+    /**
+     * The only alarm is {@code NOSPACE}. It lasts exactly as long as growth is refused, so there is nothing to disarm.
+     *
+     * <p>A full store still reads, renews and deletes, and all members are full together, so a probe must not take them out of
+     * service. {@code etcdctl endpoint health} reads the key {@code health} and then fails on any alarm, so it is shown none. For
+     * the same reason the alarm is not among the errors of the status.
+     */
+    private CompletableFuture<Response> alarms(long action, Call call) {
+        if (action != LIST_ALARMS && action != DISARM) {
             throw Unserved.status(MAINTENANCE + "Alarm").asRuntimeException();
         }
-        return headerOnly();
+        boolean listed = action == LIST_ALARMS && !call.connection().maybeEndProbe() && backend.refusesGrowth();
+        return CompletableFuture.completedFuture(backend.header()
+                .with(listed ? Responses.noSpaceAlarm(backend.raft().id()) : Body.EMPTY));
     }
 
-    private CompletableFuture<byte[]> headerOnly() {
+    private CompletableFuture<Response> headerOnly() {
         return CompletableFuture.completedFuture(backend.header().with(Body.EMPTY));
     }
 }

@@ -8,6 +8,7 @@ import dev.coracle.etcd.internal.call.Methods;
 import dev.coracle.etcd.internal.wire.Body;
 import dev.coracle.etcd.internal.wire.Parser;
 import dev.coracle.etcd.internal.wire.Parsers;
+import dev.coracle.etcd.internal.wire.Response;
 import dev.coracle.etcd.internal.wire.Responses;
 import dev.coracle.store.KeyValue;
 import dev.coracle.store.Op;
@@ -21,6 +22,7 @@ public final class ElectionService {
 
     private final Backend backend;
     private final Winners winners = new Winners();
+    private final QueueWrites writes = new QueueWrites();
 
     public ElectionService(Backend backend) {
         this.backend = backend;
@@ -34,13 +36,13 @@ public final class ElectionService {
         methods.stream(NAME + "Observe", call -> new ObserveStream(backend, call));
     }
 
-    private CompletableFuture<byte[]> campaign(Parsers.Candidacy request, Call call) {
-        return new Contender(backend, winners, call, request, true)
+    private CompletableFuture<Response> campaign(Parsers.Candidacy request, Call call) {
+        return new Contender(backend, winners, writes, call, request, true)
                 .run()
                 .thenApply(won -> backend.header(won.revision()).with(Responses.elected(won.place())));
     }
 
-    private CompletableFuture<byte[]> proclaim(Parsers.Proclamation request, Call call) {
+    private CompletableFuture<Response> proclaim(Parsers.Proclamation request, Call call) {
         Parsers.LeaderKey place = placeOf(request);
         Op.Put put = Op.put(place.key(), request.value()).withLease(place.lease());
         return backend.runOnce(Queues.ifPresent(place).then(put)).thenApply(result -> {
@@ -51,7 +53,7 @@ public final class ElectionService {
         });
     }
 
-    private CompletableFuture<byte[]> resign(Parsers.Proclamation request, Call call) {
+    private CompletableFuture<Response> resign(Parsers.Proclamation request, Call call) {
         return backend.runOnce(Queues.removal(placeOf(request)))
                 .thenApply(result -> backend.header(result.revision()).with(Body.EMPTY));
     }
@@ -64,16 +66,18 @@ public final class ElectionService {
         return place;
     }
 
-    private CompletableFuture<byte[]> leader(ByteString name, Call call) {
+    private CompletableFuture<Response> leader(ByteString name, Call call) {
+        call.allowRepetition();
         return backend.latestState()
                 .thenApplyAsync(
                         state -> {
-                            KeyValue first = Queues.first(state.keys(), Queues.of(name));
+                            KeyValue first =
+                                    backend.feed().queues().first(state.history(), state.revision(), Queues.of(name));
                             if (first == null) {
                                 throw Errors.NOBODY_ELECTED.asRuntimeException();
                             }
                             return backend.header(state.revision()).with(Responses.leader(first));
                         },
-                        backend.readers());
+                        call);
     }
 }

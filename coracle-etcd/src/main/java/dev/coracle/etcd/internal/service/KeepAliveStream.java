@@ -6,9 +6,9 @@ import dev.coracle.etcd.internal.call.Call;
 import dev.coracle.etcd.internal.call.StreamHandler;
 import dev.coracle.etcd.internal.wire.Parser;
 import dev.coracle.etcd.internal.wire.Parsers;
+import dev.coracle.etcd.internal.wire.Response;
 import dev.coracle.etcd.internal.wire.Responses;
 import dev.coracle.store.internal.model.Reply;
-import dev.coracle.store.internal.model.Request;
 import io.grpc.Status;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -26,7 +26,7 @@ final class KeepAliveStream implements StreamHandler {
     private final Backend backend;
     private final Call call;
     private final AtomicInteger underWay;
-    private final Deque<CompletableFuture<byte[]>> unanswered = new ArrayDeque<>();
+    private final Deque<CompletableFuture<Response>> unanswered = new ArrayDeque<>();
     private boolean expectsRequest = true;
     private boolean halfClosed;
 
@@ -42,7 +42,7 @@ final class KeepAliveStream implements StreamHandler {
         long id = LEASE_ID.parse(request);
         underWay.incrementAndGet();
         // An election must not end the stream: clients would pause all their renewals before they open another.
-        CompletableFuture<byte[]> answer = backend.repeating(() -> renew(id))
+        CompletableFuture<Response> answer = backend.repeating(() -> renew(id))
                 .whenComplete((reply, failure) -> underWay.decrementAndGet())
                 .thenApply(this::renewed)
                 .exceptionally(LeaseService.ifUnknown(backend, id, 0));
@@ -54,11 +54,11 @@ final class KeepAliveStream implements StreamHandler {
 
     private CompletableFuture<Reply> renew(long id) {
         return call.isOpen()
-                ? backend.propose(new Request.Renew(id))
+                ? backend.renew(id)
                 : CompletableFuture.failedFuture(Status.CANCELLED.asRuntimeException());
     }
 
-    private byte[] renewed(Reply reply) {
+    private Response renewed(Reply reply) {
         Reply.OfLease renewed = (Reply.OfLease) reply;
         // Java's leases may be shorter than a second, and 0 would mean that the lease has ended.
         long ttlSeconds = Math.max(1, renewed.lease().ttl().toSeconds());

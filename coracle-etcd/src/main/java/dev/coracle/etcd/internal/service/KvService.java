@@ -5,9 +5,11 @@ import dev.coracle.etcd.internal.call.Call;
 import dev.coracle.etcd.internal.call.Methods;
 import dev.coracle.etcd.internal.wire.KvRequest;
 import dev.coracle.etcd.internal.wire.Parsers;
+import dev.coracle.etcd.internal.wire.Response;
 import dev.coracle.etcd.internal.wire.Responses;
 import dev.coracle.store.Op;
 import dev.coracle.store.Result;
+import dev.coracle.store.Span;
 import dev.coracle.store.internal.model.Reader;
 import dev.coracle.store.internal.model.Reply;
 import dev.coracle.store.internal.model.Request;
@@ -17,62 +19,89 @@ import dev.coracle.store.internal.wire.Wire;
 import io.grpc.Status;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /** The service {@code KV}. */
 public final class KvService {
     private static final String NAME = "etcdserverpb.KV/";
 
-    /** A response is encoded in one piece, and a transaction could read the whole store 128 times. */
-    private static final long MAX_READ_BYTES =
-            Math.min(1 << 30, Runtime.getRuntime().maxMemory() / 8);
+    private static final int SHORT_READ_KEYS = 256;
+
+    /** What {@code etcdctl endpoint health} reads. */
+    private static final Op.Txn PROBE = Op.all(Op.get(Span.of("health")));
 
     private final Backend backend;
+    private final long maxReadBytes;
 
-    public KvService(Backend backend) {
+    /** @param maxReadBytes the limit on the result of a read; a transaction could read the whole store 128 times */
+    public KvService(Backend backend, long maxReadBytes) {
         this.backend = backend;
+        this.maxReadBytes = maxReadBytes;
     }
 
     public void addTo(Methods methods) {
         methods.unary(NAME + "Range", KvRequest::parseRange, this::single);
         methods.unary(NAME + "Put", KvRequest::parsePut, this::single);
         methods.unary(NAME + "DeleteRange", KvRequest::parseDelete, this::single);
-        methods.unary(NAME + "Txn", KvRequest::parseTxn, (request, call) -> run(request, call, this::encode));
+        methods.unary(NAME + "Txn", KvRequest::parseTxn, (request, call) -> run(request, call, this::respond));
         methods.unary(NAME + "Compact", Parsers.number("CompactionRequest", "revision"), this::compact);
     }
 
-    private CompletableFuture<byte[]> single(KvRequest request, Call call) {
-        return run(request, call, result -> encode(result.results().get(0)));
+    private CompletableFuture<Response> single(KvRequest request, Call call) {
+        return run(request, call, result -> respond(result.results().get(0)));
     }
 
-    private CompletableFuture<byte[]> run(KvRequest request, Call call, Function<Result.Txn, byte[]> encoder) {
+    private CompletableFuture<Response> run(KvRequest request, Call call, Function<Result.Txn, Response> responder) {
         Op.Txn txn = request.txn();
         if (Validation.mayWrite(txn)) {
-            return backend.propose(new Request.Write(txn))
-                    .thenApplyAsync(reply -> encoder.apply(((Reply.Ran) reply).result()), call);
+            Request.Write write = new Request.Write(txn);
+            return (mayReturnMany(txn) ? backend.propose(write) : backend.once(write))
+                    .thenApplyAsync(reply -> responder.apply(((Reply.Ran) reply).result()), call);
         }
         Wire.check(new Request.Read(txn));
-        Function<State, byte[]> read = state -> {
+        call.allowRepetition();
+        if (txn.equals(PROBE)) {
+            call.connection().beginProbe();
+        }
+        Function<State, Response> read = state -> {
             if (!call.isOpen()) {
                 throw Status.CANCELLED.asRuntimeException();
             }
-            return encoder.apply(Reader.local(MAX_READ_BYTES).read(state, txn));
+            return responder.apply(Reader.local(maxReadBytes).read(state, txn));
         };
         return (request.serializable() ? backend.startedState() : backend.latestState())
-                .thenApplyAsync(read, readsOneKey(txn) ? call : backend.readers());
+                .thenCompose(state -> CompletableFuture.supplyAsync(
+                        () -> read.apply(state), isShort(txn, state) ? call : backend.readers()));
     }
 
-    private static boolean readsOneKey(Op.Txn txn) {
+    /** Sessions keep results, and long lists of entries would crowd out the sessions of others. */
+    private static boolean mayReturnMany(Op op) {
+        if (op instanceof Op.Txn txn) {
+            return Stream.concat(txn.success().stream(), txn.failure().stream()).anyMatch(KvService::mayReturnMany);
+        } else if (op instanceof Op.Get get) {
+            return !get.span().isSingle() && get.limit() != 1;
+        }
+        return op instanceof Op.Delete delete
+                && delete.returnsPrevious()
+                && !delete.span().isSingle();
+    }
+
+    /** A short read, such as that of a lock's queue by a client's own mutex, does not wait behind long ones. */
+    private static boolean isShort(Op.Txn txn, State state) {
         return txn.conditions().isEmpty()
                 && txn.success().size() == 1
                 && txn.success().get(0) instanceof Op.Get get
-                && get.span().isSingle();
+                && (get.span().isSingle()
+                        || (get.revision() <= 0
+                                && get.sort() != Op.Get.Sort.VALUE
+                                && state.keys().ascending(get.span()).size() <= SHORT_READ_KEYS));
     }
 
-    private byte[] encode(Result result) {
+    private Response respond(Result result) {
         return backend.header(result.revision()).with(Responses.result(result));
     }
 
-    private CompletableFuture<byte[]> compact(long revision, Call call) {
-        return backend.propose(new Request.Compact(revision)).thenApply(backend::done);
+    private CompletableFuture<Response> compact(long revision, Call call) {
+        return backend.once(new Request.Compact(revision)).thenApply(backend::done);
     }
 }

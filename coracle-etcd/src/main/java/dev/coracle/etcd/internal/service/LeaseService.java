@@ -4,6 +4,7 @@ import dev.coracle.etcd.internal.call.Backend;
 import dev.coracle.etcd.internal.call.Call;
 import dev.coracle.etcd.internal.call.Methods;
 import dev.coracle.etcd.internal.wire.Parsers;
+import dev.coracle.etcd.internal.wire.Response;
 import dev.coracle.etcd.internal.wire.Responses;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.internal.client.Failures;
@@ -35,14 +36,14 @@ public final class LeaseService {
         methods.unary(NAME + "LeaseGrant", Parsers::grant, this::grant);
         methods.unary(NAME + "LeaseRevoke", Parsers.number("LeaseRevokeRequest", "ID"), this::revoke);
         methods.unary(NAME + "LeaseTimeToLive", Parsers::inspect, this::timeToLive);
-        methods.unary(NAME + "LeaseLeases", bytes -> bytes, (unused, call) -> list());
+        methods.unary(NAME + "LeaseLeases", bytes -> bytes, (unused, call) -> list(call));
         methods.stream(NAME + "LeaseKeepAlive", call -> new KeepAliveStream(backend, call, renewalsUnderWay));
     }
 
-    private CompletableFuture<byte[]> grant(Parsers.Grant request, Call call) {
+    private CompletableFuture<Response> grant(Parsers.Grant request, Call call) {
         // The conversion saturates, so the store refuses every TTL that is too large.
         long ttlMillis = TimeUnit.SECONDS.toMillis(Math.max(MIN_TTL_SECONDS, request.ttlSeconds()));
-        return backend.propose(new Request.Grant(request.id(), ttlMillis)).thenApply(reply -> {
+        return backend.once(new Request.Grant(request.id(), ttlMillis)).thenApply(reply -> {
             Reply.OfLease granted = (Reply.OfLease) reply;
             return backend.header(granted.revision())
                     .with(Responses.lease(
@@ -50,13 +51,13 @@ public final class LeaseService {
         });
     }
 
-    private CompletableFuture<byte[]> revoke(long id, Call call) {
-        return backend.propose(new Request.Revoke(id)).thenApply(backend::done);
+    private CompletableFuture<Response> revoke(long id, Call call) {
+        return backend.once(new Request.Revoke(id)).thenApply(backend::done);
     }
 
-    private CompletableFuture<byte[]> timeToLive(Request.Inspect request, Call call) {
-        return backend.requests()
-                .ask(request)
+    private CompletableFuture<Response> timeToLive(Request.Inspect request, Call call) {
+        call.allowRepetition();
+        return backend.repeating(() -> backend.requests().ask(request))
                 .thenApplyAsync(
                         reply -> {
                             Reply.OfLease found = (Reply.OfLease) reply;
@@ -67,7 +68,7 @@ public final class LeaseService {
     }
 
     /** Turns the refusal of an unknown lease into a response with a TTL, and passes other failures on. */
-    static Function<Throwable, byte[]> ifUnknown(Backend backend, long id, long ttlSeconds) {
+    static Function<Throwable, Response> ifUnknown(Backend backend, long id, long ttlSeconds) {
         return failure -> {
             if (!Failures.is(StoreException.Kind.LEASE_NOT_FOUND, failure)) {
                 throw new CompletionException(failure);
@@ -76,7 +77,8 @@ public final class LeaseService {
         };
     }
 
-    private CompletableFuture<byte[]> list() {
+    private CompletableFuture<Response> list(Call call) {
+        call.allowRepetition();
         return backend.latestState()
                 .thenApplyAsync(
                         state -> backend.header(state.revision())

@@ -6,6 +6,7 @@ import dev.coracle.etcd.internal.call.Call;
 import dev.coracle.etcd.internal.call.Methods;
 import dev.coracle.etcd.internal.wire.Body;
 import dev.coracle.etcd.internal.wire.Parsers;
+import dev.coracle.etcd.internal.wire.Response;
 import dev.coracle.etcd.internal.wire.Responses;
 import dev.coracle.store.Op;
 import dev.coracle.store.Span;
@@ -17,6 +18,7 @@ public final class LockService {
 
     private final Backend backend;
     private final Winners winners = new Winners();
+    private final QueueWrites writes = new QueueWrites();
 
     public LockService(Backend backend) {
         this.backend = backend;
@@ -27,14 +29,14 @@ public final class LockService {
         methods.unary(NAME + "Unlock", Parsers.bytes("UnlockRequest", "key"), this::unlock);
     }
 
-    private CompletableFuture<byte[]> lock(Parsers.Candidacy request, Call call) {
-        return new Contender(backend, winners, call, request, false)
+    private CompletableFuture<Response> lock(Parsers.Candidacy request, Call call) {
+        return new Contender(backend, winners, writes, call, request, false)
                 .run()
                 .thenApply(won -> backend.header(won.revision())
                         .with(Responses.locked(won.place().key())));
     }
 
-    private CompletableFuture<byte[]> unlock(ByteString key, Call call) {
+    private CompletableFuture<Response> unlock(ByteString key, Call call) {
         return backend.runOnce(Op.all(Op.delete(Span.of(key))))
                 .thenApply(result -> backend.header(result.revision()).with(Body.EMPTY));
     }

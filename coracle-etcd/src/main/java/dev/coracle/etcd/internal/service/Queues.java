@@ -3,12 +3,8 @@ package dev.coracle.etcd.internal.service;
 import com.google.protobuf.ByteString;
 import dev.coracle.etcd.internal.wire.Parsers;
 import dev.coracle.store.Compare;
-import dev.coracle.store.KeyValue;
 import dev.coracle.store.Op;
 import dev.coracle.store.Span;
-import dev.coracle.store.internal.model.Keyspace;
-import java.util.Comparator;
-import org.jspecify.annotations.Nullable;
 
 /** The keys of locks and elections. The oldest key below {@code name/} holds the lock, or leads. */
 final class Queues {
@@ -18,12 +14,6 @@ final class Queues {
 
     static Span of(ByteString name) {
         return Span.prefix(name.concat(SLASH));
-    }
-
-    static @Nullable KeyValue first(Keyspace keys, Span queue) {
-        return keys.ascending(queue).stream()
-                .min(Comparator.comparingLong(KeyValue::createRevision))
-                .orElse(null);
     }
 
     /** Begins a transaction that succeeds if the place still exists. */

@@ -23,8 +23,13 @@ public final class Cursor {
 
     private static final int PAGE_VISITS = 4096;
 
-    /** The events of whole revisions, with their previous entries, and the history that they are from. */
-    public record Page(List<Event> events, History history) {}
+    /**
+     * What a cursor has before it.
+     *
+     * @param revisions the history's own lists of the revisions that have an event in the span, with all their other events
+     * @param next the revision after the page
+     */
+    public record Page(List<List<Event>> revisions, History history, long next) {}
 
     private final ChangeFeed feed;
     private final Span span;
@@ -72,27 +77,34 @@ public final class Cursor {
         return Math.max(next, quietRevision + 1);
     }
 
-    /** Reads on, no further than a state. Returns null if the history no longer has the next revision. */
+    /** Reads a page, no further than a state, and stays where it is. Returns null if the history no longer has the next revision. */
     public @Nullable Page read(State newest) {
         next = position();
         History history = feed.stateFor(next, floor, newest).history();
         if (next < history.oldest()) {
             return null;
         }
-        List<Event> events = new ArrayList<>();
+        List<List<Event>> revisions = new ArrayList<>();
         long bytes = 0;
+        long revision = next;
         EventScan scan = new EventScan(history, span);
-        for (int visits = 0; next <= history.newest() && bytes < PAGE_BYTES && visits < PAGE_VISITS; next++) {
-            List<Event> candidates = scan.eventsAt(next);
-            visits += Math.max(1, candidates.size());
-            for (Event event : candidates) {
-                if (span.contains(event.entry().key())) {
-                    events.add(history.visible(event));
-                    bytes += bytesOf(event);
-                }
+        for (int visits = 0; revision <= history.newest() && bytes < PAGE_BYTES && visits < PAGE_VISITS; revision++) {
+            List<Event> events = scan.eventsAt(revision);
+            visits += Math.max(1, events.size());
+            long bytesBefore = bytes;
+            for (int i = 0; i < events.size() && bytes < PAGE_BYTES; i++) {
+                bytes += span.contains(events.get(i).entry().key()) ? bytesOf(events.get(i)) : 0;
+            }
+            if (bytes > bytesBefore) {
+                revisions.add(events);
             }
         }
-        return new Page(events, history);
+        return new Page(revisions, history, revision);
+    }
+
+    /** Passes the revisions before this one. A cursor moves only once their events have been sent, so it leaves no gap. */
+    public void moveTo(long revision) {
+        next = revision;
     }
 
     /** The most that an event takes in a response. */
@@ -101,7 +113,7 @@ public final class Cursor {
         return Reader.replyBytes(event.entry()) + (previous == null ? 0 : Reader.replyBytes(previous));
     }
 
-    /** After a read, waits for the next event. Returns false if there may be more to read already. */
+    /** After it has passed a page, waits for the next event. Returns false if there may be more to read already. */
     public boolean maybeWait() {
         quietRevision = -1;
         wait = feed.await(span, next, quiet -> {

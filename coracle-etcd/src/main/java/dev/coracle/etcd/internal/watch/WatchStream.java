@@ -4,6 +4,7 @@ import dev.coracle.codec.CodecException;
 import dev.coracle.etcd.internal.call.Backend;
 import dev.coracle.etcd.internal.call.Call;
 import dev.coracle.etcd.internal.call.Errors;
+import dev.coracle.etcd.internal.call.Places;
 import dev.coracle.etcd.internal.call.StreamHandler;
 import dev.coracle.etcd.internal.wire.Body;
 import dev.coracle.etcd.internal.wire.Parsers;
@@ -17,7 +18,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,18 +30,19 @@ public final class WatchStream implements StreamHandler {
     /** How many pages are read before the event loop turns to other work. */
     private static final int PAGES_PER_PASS = 64;
 
-    private record Response(long revision, Body body) {}
+    private record Notice(long revision, Body body) {}
 
     private final Backend backend;
     private final Call call;
-    private final Semaphore places;
+    private final Places.Share places;
+    private final long maxResponseBytes;
     private final Map<Long, Watcher> watchers = new HashMap<>();
 
     /** The watches that may have events to read, in the order of their turns. */
     private final Set<Watcher> due = new LinkedHashSet<>();
 
-    /** The responses for one page, one request or one round of notifications. Nothing is added until they are sent. */
-    private final Deque<Response> outbox = new ArrayDeque<>();
+    /** The responses without events: for one watch, one request or one round of notifications. Nothing is added until they are sent. */
+    private final Deque<Notice> outbox = new ArrayDeque<>();
 
     private @Nullable WatchRequest request;
     private boolean passScheduled;
@@ -49,11 +50,14 @@ public final class WatchStream implements StreamHandler {
     private int ticks;
     private boolean progressRequested;
 
-    /** All streams share {@code places}, one for each watch that the server may still create. */
-    public WatchStream(Backend backend, Call call, Semaphore places) {
+    /** Whether the first due watch is between two fragments. Clients join them only if nothing else comes in between. */
+    private boolean fragmenting;
+
+    public WatchStream(Backend backend, Call call, long maxResponseBytes) {
         this.backend = backend;
         this.call = call;
-        this.places = places;
+        this.maxResponseBytes = maxResponseBytes;
+        places = call.connection().watches();
         call.whenEnded(() -> List.copyOf(watchers.values()).forEach(this::remove));
     }
 
@@ -73,7 +77,10 @@ public final class WatchStream implements StreamHandler {
 
     @Override
     public void onTick() {
-        if (++ticks % PROGRESS_TICKS == 0 && flush()) {
+        if (fragmenting) {
+            // The rest of the revision stays in memory, also after a compaction.
+            call.resetIfStalled();
+        } else if (++ticks % PROGRESS_TICKS == 0 && flush()) {
             State state = backend.feed().state();
             for (Watcher watcher : watchers.values()) {
                 if (watcher.endPeriod(state)) {
@@ -99,12 +106,12 @@ public final class WatchStream implements StreamHandler {
             advance(due.iterator().next(), state);
         }
         WatchRequest taken = request;
-        if (taken != null && flush()) {
+        if (taken != null && !fragmenting && flush()) {
             request = null;
             serve(taken, state);
             call.requestNext();
         }
-        if (progressRequested && flush()) {
+        if (progressRequested && !fragmenting && flush()) {
             maybeReportProgress(state);
         }
         if (flush() && !due.isEmpty()) {
@@ -115,7 +122,7 @@ public final class WatchStream implements StreamHandler {
     /** Sends what the client has room for, and returns whether it has room for more. */
     private boolean flush() {
         while (call.isReady()) {
-            Response next = outbox.pollFirst();
+            Notice next = outbox.pollFirst();
             if (next == null) {
                 return true;
             }
@@ -125,21 +132,30 @@ public final class WatchStream implements StreamHandler {
     }
 
     private void add(State state, Body body) {
-        outbox.addLast(new Response(state.revision(), body));
+        outbox.addLast(new Notice(state.revision(), body));
     }
 
     private void advance(Watcher watcher, State state) {
-        due.remove(watcher);
-        Cursor.Page page = watcher.cursor.read(state);
-        if (page == null) {
+        Watcher.Next next = watcher.peek(state, maxResponseBytes);
+        if (next instanceof Watcher.End end) {
             remove(watcher);
-            add(state, Responses.watchCanceled(watcher.id, state.history().oldest()));
-            return;
+            add(state, end.response());
+        } else if (next instanceof Watcher.Batch batch && maybeSend(watcher, batch, state)) {
+            watcher.pass(batch);
+            fragmenting = batch.isContinued();
+            if (!fragmenting) {
+                due.remove(watcher);
+                if (!watcher.cursor.maybeWait()) {
+                    due.add(watcher);
+                }
+            }
         }
-        watcher.responses(page).forEach(body -> add(state, body));
-        if (!watcher.cursor.maybeWait()) {
-            due.add(watcher);
-        }
+    }
+
+    private boolean maybeSend(Watcher watcher, Watcher.Batch batch, State state) {
+        return batch.events().isEmpty()
+                || call.maybeSend(backend.header(state.revision())
+                        .with(Responses.events(watcher.id, batch.events(), batch.isContinued())));
     }
 
     private void serve(WatchRequest taken, State state) {
@@ -165,7 +181,7 @@ public final class WatchStream implements StreamHandler {
             return Responses.watchRefused("mvcc: duplicate watch ID provided on the WatchStream");
         }
         int weight = Watcher.weightOf(options.span());
-        if (!places.tryAcquire(weight)) {
+        if (!places.maybeTake(weight)) {
             return Responses.watchRefused(String.valueOf(Errors.TOO_MANY_REQUESTS.getDescription()));
         }
         long id = options.id() == 0 ? unusedId() : options.id();
@@ -194,9 +210,9 @@ public final class WatchStream implements StreamHandler {
     }
 
     private void remove(Watcher watcher) {
+        watcher.cursor.close();
         watchers.remove(watcher.id);
         due.remove(watcher);
-        watcher.cursor.close();
         places.release(Watcher.weightOf(watcher.cursor.span()));
     }
 

@@ -9,6 +9,7 @@ import dev.coracle.store.internal.model.State;
 import dev.coracle.store.internal.wire.Wire;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** One watch of a stream: turns what its cursor reads into responses. */
 final class Watcher {
@@ -17,10 +18,32 @@ final class Watcher {
 
     private static final int KEY_BYTES_PER_WATCH = 2 << 10;
 
+    /** What a watch has before it. */
+    sealed interface Next {}
+
+    /** The response with which the watch ends, since it cannot go on without a gap. */
+    record End(Body response) implements Next {}
+
+    /**
+     * The events of one response, possibly none.
+     *
+     * @param rest what further fragments must look at. It is a view of the history's list, so that streams share its memory.
+     * @param oldest the revision whose events have no previous entries, because it begins the history
+     * @param next where the cursor goes on
+     */
+    record Batch(List<Event> events, List<Event> rest, long oldest, long next) implements Next {
+        boolean isContinued() {
+            return !rest.isEmpty();
+        }
+    }
+
     final long id;
     final Cursor cursor;
     private final WatchRequest.Create options;
     private boolean sentEvents;
+
+    /** The last fragment that was sent, without its events, while more are due. */
+    private @Nullable Batch unfinished;
 
     Watcher(long id, WatchRequest.Create options, Cursor cursor) {
         this.id = id;
@@ -37,28 +60,53 @@ final class Watcher {
         return options.start() > revision;
     }
 
-    /** The responses for a page: none, one, or the fragments of one. */
-    List<Body> responses(Cursor.Page page) {
-        List<Body> responses = new ArrayList<>(1);
-        List<Event> part = new ArrayList<>();
+    /** Looks ahead, no further than a state. Nothing is kept, so a stream that finds no room for the batch can drop it. */
+    Next peek(State state, long maxBytes) {
+        if (unfinished != null) {
+            return collect(List.of(unfinished.rest), unfinished.oldest, unfinished.next, maxBytes);
+        }
+        Cursor.Page page = cursor.read(state);
+        return page == null
+                ? new End(Responses.watchCanceled(id, state.history().oldest()))
+                : collect(page.revisions(), page.history().oldest(), page.next(), maxBytes);
+    }
+
+    /** A page is smaller than a fragment up to its last revision, so only that one is ever split. */
+    private Next collect(List<List<Event>> revisions, long oldest, long next, long maxBytes) {
+        List<Event> events = new ArrayList<>();
         long bytes = 0;
-        for (Event event : page.events()) {
-            if (event.isDeletion() ? options.withDeletions() : options.withPuts()) {
-                Event shown = options.withPrevious() ? event : event.withoutPrevious();
-                bytes += Cursor.bytesOf(shown);
-                if (options.allowsFragments() && bytes > FRAGMENT_BYTES && !part.isEmpty()) {
-                    responses.add(Responses.events(id, part, true));
-                    part = new ArrayList<>();
-                    bytes = Cursor.bytesOf(shown);
+        for (List<Event> revision : revisions) {
+            int earlier = events.size();
+            for (int i = 0; i < revision.size(); i++) {
+                Event event = revision.get(i);
+                if (!selects(event)) {
+                    continue;
                 }
-                part.add(shown);
+                Event shown = options.withPrevious() && event.revision() != oldest ? event : event.withoutPrevious();
+                bytes += Cursor.bytesOf(shown);
+                if (options.allowsFragments() && bytes > FRAGMENT_BYTES && !events.isEmpty()) {
+                    return new Batch(events, revision.subList(i, revision.size()), oldest, next);
+                } else if (!options.allowsFragments() && bytes > maxBytes) {
+                    return earlier == 0
+                            ? new End(Responses.watchOverflowed(id, event.revision(), maxBytes))
+                            : new Batch(events.subList(0, earlier), List.of(), oldest, event.revision());
+                }
+                events.add(shown);
             }
         }
-        if (!part.isEmpty()) {
-            responses.add(Responses.events(id, part, false));
-            sentEvents = true;
-        }
-        return responses;
+        return new Batch(events, List.of(), oldest, next);
+    }
+
+    private boolean selects(Event event) {
+        return (event.isDeletion() ? options.withDeletions() : options.withPuts())
+                && cursor.span().contains(event.entry().key());
+    }
+
+    /** Moves beyond a batch that has been sent. */
+    void pass(Batch batch) {
+        sentEvents |= !batch.events.isEmpty();
+        unfinished = batch.isContinued() ? new Batch(List.of(), batch.rest, batch.oldest, batch.next) : null;
+        cursor.moveTo(batch.next);
     }
 
     /** Begins the next period of notifications, and tells whether the last one is owed a report of progress up to a state. */

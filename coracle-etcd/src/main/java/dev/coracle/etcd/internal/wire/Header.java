@@ -13,9 +13,9 @@ public record Header(long clusterId, long memberId, long revision, long term) im
         out.uint64(4, term);
     }
 
-    /** Encodes the response that has this header, followed by other fields. */
-    public byte[] with(Body rest) {
-        return CODEC.encode(out -> {
+    /** The response that has this header, followed by other fields. */
+    public Response with(Body rest) {
+        return new Response(out -> {
             out.message(1, CODEC, this);
             rest.writeTo(out);
         });

@@ -20,6 +20,11 @@ public final class Responses {
     /** The version of etcd whose API is served. Clients choose features by it. */
     private static final String VERSION = "3.6.0";
 
+    /** No etcd reports a size of 0, and etcdctl divides by it. */
+    private static final long MIN_SIZE_BYTES = 1;
+
+    private static final int NOSPACE = 1;
+
     private Responses() {}
 
     /** The response to a range, a put, a deletion or a transaction. */
@@ -89,17 +94,24 @@ public final class Responses {
                 .anyMatch(member -> member.id() == raft.id() && member.role() == Member.Role.LEARNER);
         return out -> {
             out.string(2, VERSION);
-            out.int64(3, store.liveBytes() + store.historyBytes());
+            out.int64(3, Math.max(MIN_SIZE_BYTES, store.liveBytes() + store.historyBytes()));
             out.uint64(4, raft.leader());
             out.uint64(5, raft.commit());
             out.uint64(6, raft.term());
             out.uint64(7, raft.applied());
             out.strings(8, errors);
-            out.int64(9, store.liveBytes());
+            out.int64(9, Math.max(MIN_SIZE_BYTES, store.liveBytes()));
             out.bool(10, learner);
             out.string(11, VERSION);
             out.int64(12, store.limits().liveBytes());
         };
+    }
+
+    public static Body noSpaceAlarm(long memberId) {
+        return out -> out.message(2, Body.CODEC, alarm -> {
+            alarm.uint64(1, memberId);
+            alarm.int64(2, NOSPACE);
+        });
     }
 
     public static Body watchCreated(long id) {
@@ -123,6 +135,20 @@ public final class Responses {
             out.int64(2, id);
             out.bool(4, true);
             out.int64(5, compactedRevision);
+        };
+    }
+
+    /**
+     * Ends a watch at a revision that is too large for a response. It is also reported as compacted, because Go's client shows no
+     * error otherwise, and because the remedy is the same: read anew, and watch from there.
+     */
+    public static Body watchOverflowed(long id, long revision, long maxBytes) {
+        return out -> {
+            watchCanceled(id, revision + 1).writeTo(out);
+            out.string(
+                    6,
+                    "revision: the events of " + revision + " take more than the " + maxBytes
+                            + " bytes that a response may have; watch with the option fragment");
         };
     }
 

@@ -44,6 +44,15 @@ class BudgetTest {
     }
 
     @Test
+    void modestConnectionsAreServedWhilePinnedCallsKeepTheWhole() {
+        claimAlone("pinned", 5 * MIB).maybePin();
+        claimAlone("pinned", 5 * MIB).maybePin();
+        assertThat(claimAlone("modest", 10_000).maybePin()).isTrue();
+        claimAlone("large", 100_000);
+        assertThat(evicted).containsExactly("large");
+    }
+
+    @Test
     void evictedCallsCountUntilTheyAreFreed() {
         claimAlone("modest", 4 * MIB);
         Budget.Claim hoarder = claimAlone("hoarder", 5 * MIB);

@@ -1,0 +1,86 @@
+package dev.coracle.etcd.internal.call;
+
+import dev.coracle.codec.CodecException;
+import dev.coracle.etcd.internal.wire.Parser;
+import dev.coracle.etcd.internal.wire.Response;
+import io.grpc.Status;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Answers the one request of a call. */
+final class UnaryListener<T> extends CallListener {
+    private static final int MAX_WAITING_TICKS = 30;
+
+    private final Parser<T> parser;
+    private final Methods.Unary<T> method;
+    private @Nullable T request;
+
+    /** Null before the request, and once the response has been sent or dropped. */
+    private @Nullable CompletableFuture<Response> answer;
+
+    private int waitingTicks;
+
+    UnaryListener(Admitted admitted, Parser<T> parser, Methods.Unary<T> method) {
+        super(admitted);
+        this.parser = parser;
+        this.method = method;
+    }
+
+    @Override
+    void handle(byte[] bytes) throws CodecException {
+        request = parser.parse(bytes);
+        run();
+    }
+
+    @Override
+    void onRoom() {
+        if (call.isOpen()) {
+            run();
+        }
+    }
+
+    private void run() {
+        CompletableFuture<Response> pending = method.answer(Objects.requireNonNull(request), call);
+        answer = pending;
+        call.whenDone(pending, this::respond);
+    }
+
+    private void respond(Response response) {
+        answer = null;
+        if (call.isRepeatable() ? call.maybeSend(response) : call.send(response)) {
+            call.close(Status.OK);
+        }
+    }
+
+    @Override
+    public void onHalfClose() {
+        if (request == null && !call.intake().isEvicted()) {
+            call.guard(() ->
+                    call.close(Status.INVALID_ARGUMENT.withDescription("request: it is missing; send one message")));
+        }
+    }
+
+    @Override
+    boolean needsTicks() {
+        return call.needsTicks();
+    }
+
+    @Override
+    void onTick() {
+        if (call.waitsForRoom() && ++waitingTicks > MAX_WAITING_TICKS) {
+            call.close(
+                    Status.UNAVAILABLE.withDescription(
+                            "response: it has found no room, because clients are slow to take earlier ones; read less, or try again"));
+        }
+    }
+
+    @Override
+    boolean isIdleOr(Runnable whenIdle) {
+        if (answer == null || answer.isDone()) {
+            return true;
+        }
+        var unused = answer.whenComplete((response, failure) -> call.execute(whenIdle));
+        return false;
+    }
+}
