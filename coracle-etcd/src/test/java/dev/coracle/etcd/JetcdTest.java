@@ -11,16 +11,13 @@ import io.etcd.jetcd.options.WatchOption;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -101,27 +98,7 @@ class JetcdTest {
     }
 
     private void startMembers() throws IOException {
-        List<String> addresses =
-                Stream.generate(() -> "127.0.0.1:" + TestPorts.take()).limit(6).toList();
-        for (int i = 0; i < 3; i++) {
-            String url = "http://" + addresses.get(3 + i);
-            List<String> command = new ArrayList<>(List.of(
-                    Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                    "-XX:TieredStopAtLevel=1",
-                    "-cp",
-                    System.getProperty("java.class.path"),
-                    MemberMain.class.getName(),
-                    folder.resolve("member" + i).toString(),
-                    url,
-                    addresses.get(i)));
-            command.addAll(addresses.subList(0, 3));
-            members.put(
-                    url,
-                    new ProcessBuilder(command)
-                            .redirectOutput(folder.resolve(i + ".log").toFile())
-                            .redirectError(ProcessBuilder.Redirect.INHERIT)
-                            .start());
-        }
+        MemberProcess.start(folder, 3).forEach(member -> members.put("http://" + member.address(), member.process()));
     }
 
     private String leaderUrl(Client client) throws InterruptedException {
