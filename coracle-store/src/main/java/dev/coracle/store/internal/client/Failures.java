@@ -27,6 +27,13 @@ public final class Failures {
                 && RaftException.of(failure).certainty() == RaftException.Certainty.UNKNOWN;
     }
 
+    /** Whether a limit of the member, or of the way to it, has refused a request. */
+    static boolean isOverload(Throwable failure) {
+        return cause(failure) instanceof RaftException raft
+                ? raft.kind() == RaftException.Kind.OVERLOADED
+                : is(StoreException.Kind.OVERLOADED, failure);
+    }
+
     /** Whether the same request may succeed later, as long as the store is open. */
     static boolean isTemporary(Throwable failure) {
         if (cause(failure) instanceof RaftException raft) {

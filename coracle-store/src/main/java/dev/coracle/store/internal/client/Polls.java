@@ -1,25 +1,210 @@
 package dev.coracle.store.internal.client;
 
+import dev.coracle.RaftException;
+import dev.coracle.store.StoreException;
 import dev.coracle.store.internal.model.Reply;
 import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.wire.Wire;
 import java.time.Duration;
+import java.util.LinkedList;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
-/** Asks the questions that wait: those of a process's watches and waiters. Thread-safe. */
+/**
+ * Asks the questions that wait: those of a process's watches and waiters. Thread-safe.
+ *
+ * <p>A member that has no place for a question still answers it if there is news, and otherwise refuses it. Such questions are
+ * put off, and asked again in turn at a limited rate. A process may have more questions under way than a member lets wait, so
+ * those that wait never keep the others from being asked.
+ */
 public final class Polls {
     /** A poll lasts half of this time if nothing happens. */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-    private final Cluster cluster;
-    private final Requests requests;
-    private final Quota quota = new Quota("watches and waiters", 8 << 20);
+    static final long ROUND_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    Polls(Cluster cluster, Requests requests) {
+    /** How many places the questions have that are asked again in one round. */
+    static final int ROUND_PLACES = 256;
+
+    /** How many places new questions have beyond the member's. */
+    static final int SPARE_PLACES = 768;
+
+    private final Cluster cluster;
+    private final Scheduler scheduler;
+    private final BooleanSupplier stopped;
+    private final Consumer<Throwable> onDelay;
+    private final Sender waiters = new Sender(PollKind.WAITERS);
+    private final Sender watches = new Sender(PollKind.WATCHES);
+    private final LocalQueues localQueues = new LocalQueues();
+
+    /** @param onDelay hears the reason whenever a question is put off that was first asked long ago */
+    Polls(Cluster cluster, Scheduler scheduler, BooleanSupplier stopped, Consumer<Throwable> onDelay) {
         this.cluster = cluster;
-        this.requests = requests;
+        this.scheduler = scheduler;
+        this.stopped = stopped;
+        this.onDelay = onDelay;
     }
 
+    /** Tells which of this process's waiters have to poll. */
+    public LocalQueues localQueues() {
+        return localQueues;
+    }
+
+    /** Asks until the member has room for the question and has started. Canceling the future ends that. */
     public CompletableFuture<Reply> poll(Request.Question question) {
-        return requests.send(question, TIMEOUT, quota, timeLeft -> cluster.poll(question, timeLeft.get()));
+        try {
+            var unused = Wire.check(question);
+        } catch (StoreException refusal) {
+            return CompletableFuture.failedFuture(refusal);
+        }
+        Poll poll = new Poll(question, scheduler.nanoTime());
+        (PollKind.of(question) == PollKind.WAITERS ? waiters : watches).begin(poll);
+        return poll;
+    }
+
+    private final class Poll extends CompletableFuture<Reply> {
+        final Request.Question question;
+        final int places;
+        final long sinceNanos;
+        volatile @Nullable CompletableFuture<Reply> sent;
+
+        /** Guarded by its sender. */
+        boolean hasPlaces;
+
+        Poll(Request.Question question, long sinceNanos) {
+            this.question = question;
+            this.sinceNanos = sinceNanos;
+            places = PollKind.placesOf(question);
+        }
+
+        @Override
+        public boolean cancel(boolean interrupt) {
+            boolean canceled = super.cancel(interrupt);
+            CompletableFuture<Reply> last = sent;
+            // A member in another process cannot be told, so the question keeps its places until it is answered.
+            if (last != null && cluster.member().isPresent()) {
+                last.cancel(false);
+            }
+            return canceled;
+        }
+    }
+
+    /** Sends the questions of one kind. A question does no harm twice, so it is asked again after an error. */
+    private final class Sender {
+        private final int newPlaces;
+
+        /** Guarded by this, like the fields below. Not an {@code ArrayDeque}, which loses its content if it fails to grow. */
+        @SuppressWarnings("JdkObsolete")
+        private final Queue<Poll> putOff = new LinkedList<>();
+
+        private int takenPlaces;
+        private boolean roundScheduled;
+
+        Sender(PollKind kind) {
+            newPlaces = kind.places() + SPARE_PLACES;
+        }
+
+        void begin(Poll poll) {
+            if (maybeTake(poll, newPlaces)) {
+                send(poll);
+            } else {
+                putOff(poll);
+            }
+        }
+
+        private synchronized boolean maybeTake(Poll poll, int limit) {
+            if (!poll.hasPlaces && takenPlaces < limit) {
+                poll.hasPlaces = true;
+                takenPlaces += poll.places;
+            }
+            return poll.hasPlaces;
+        }
+
+        private synchronized void release(Poll poll) {
+            takenPlaces -= poll.hasPlaces ? poll.places : 0;
+            poll.hasPlaces = false;
+        }
+
+        private void send(Poll poll) {
+            try {
+                CompletableFuture<Reply> sent = stopped.getAsBoolean()
+                        ? CompletableFuture.failedFuture(Failures.stopped())
+                        : cluster.poll(poll.question, TIMEOUT);
+                poll.sent = sent;
+                scheduler.whenAnswered(
+                        sent, TIMEOUT, (reply, failure) -> onAnswer(poll, reply, failure), thrown -> putOff(poll));
+            } catch (RuntimeException | Error thrown) {
+                release(poll);
+                throw thrown;
+            }
+        }
+
+        private void onAnswer(Poll poll, Reply reply, @Nullable Throwable failure) {
+            release(poll);
+            RuntimeException problem = failure != null
+                    ? RaftException.of(failure)
+                    : reply instanceof Reply.Refused refused ? new StoreException(refused.kind(), refused.text()) : null;
+            if (problem == null) {
+                poll.complete(reply);
+            } else if (!Failures.isOverload(problem) && (failure == null || !Failures.isStarting(failure))) {
+                poll.completeExceptionally(problem);
+            } else {
+                if (scheduler.nanoTime() - poll.sinceNanos >= TIMEOUT.toNanos()) {
+                    onDelay.accept(failure == null ? problem : failure);
+                }
+                putOff(poll);
+            }
+        }
+
+        private synchronized void putOff(Poll poll) {
+            release(poll);
+            if (!roundScheduled) {
+                scheduler.schedule(this::round, ROUND_NANOS);
+                roundScheduled = true;
+            }
+            putOff.add(poll);
+        }
+
+        /** A question leaves the queue only after it was sent, so a round that throws can be run again. */
+        private void round() {
+            int places = 0;
+            for (int left = putOffCount(); left > 0; left--) {
+                Poll poll = oldest();
+                if (stopped.getAsBoolean()) {
+                    poll.completeExceptionally(Failures.stopped());
+                } else if (!poll.isDone()) {
+                    if (places >= ROUND_PLACES || !maybeTake(poll, newPlaces + ROUND_PLACES)) {
+                        break;
+                    }
+                    places += poll.places;
+                    send(poll);
+                }
+                removeOldest();
+            }
+            endRound();
+        }
+
+        private synchronized int putOffCount() {
+            return putOff.size();
+        }
+
+        private synchronized Poll oldest() {
+            return putOff.element();
+        }
+
+        private synchronized void removeOldest() {
+            putOff.remove();
+        }
+
+        private synchronized void endRound() {
+            roundScheduled = !putOff.isEmpty();
+            if (roundScheduled) {
+                scheduler.schedule(this::round, ROUND_NANOS);
+            }
+        }
     }
 }

@@ -3,53 +3,74 @@ package dev.coracle.store.internal.client;
 import dev.coracle.RaftException;
 import dev.coracle.store.internal.model.Reply;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 
-/** Limits a process's pending requests of one sort, so that the cluster's own limits leave room for renewals. Thread-safe. */
+/** Limits a process's pending requests, so that the cluster's own limits leave room for renewals. Thread-safe. */
 final class Quota {
     private static final int MAX_REQUESTS = 4096;
 
-    private final String sort;
     private final long maxBytes;
+    private final Scheduler scheduler;
     private int requests;
     private long bytes;
 
-    Quota(String sort, long maxBytes) {
-        this.sort = sort;
+    Quota(long maxBytes, Scheduler scheduler) {
         this.maxBytes = maxBytes;
+        this.scheduler = scheduler;
     }
 
     /** Makes a request if there is room for it. The room is free again before the returned future completes. */
     CompletableFuture<Reply> within(int sizeBytes, Supplier<CompletableFuture<Reply>> request) {
-        if (!maybeTake(sizeBytes)) {
+        Room room = new Room(sizeBytes);
+        if (!maybeTake(room)) {
             return CompletableFuture.failedFuture(Failures.retryable(
                     RaftException.Kind.OVERLOADED,
-                    "this process has " + MAX_REQUESTS + " " + sort + " or " + maxBytes
+                    "this process has " + MAX_REQUESTS + " requests or " + maxBytes
                             + " bytes of them pending, which is the limit; wait for some to end"));
         }
-        CompletableFuture<Reply> outcome = new CompletableFuture<>();
-        var unused = request.get().whenComplete((reply, failure) -> {
-            release(sizeBytes);
-            if (failure == null) {
-                outcome.complete(reply);
-            } else {
-                outcome.completeExceptionally(failure);
-            }
-        });
-        return outcome;
-    }
-
-    private synchronized boolean maybeTake(int sizeBytes) {
-        if (requests == MAX_REQUESTS || bytes + sizeBytes > maxBytes) {
-            return false;
+        try {
+            CompletableFuture<Reply> pending = request.get();
+            scheduler.whenDone(pending, () -> {
+                release(room);
+                try {
+                    room.outcome.complete(pending.join());
+                } catch (CompletionException failure) {
+                    room.outcome.completeExceptionally(Failures.cause(failure));
+                }
+            });
+        } catch (RuntimeException | Error thrown) {
+            release(room);
+            Scheduler.failing(room.outcome).accept(thrown);
         }
-        requests++;
-        bytes += sizeBytes;
-        return true;
+        return room.outcome;
     }
 
-    private synchronized void release(int sizeBytes) {
-        requests--;
-        bytes -= sizeBytes;
+    private synchronized boolean maybeTake(Room room) {
+        room.taken = requests < MAX_REQUESTS && bytes + room.sizeBytes <= maxBytes;
+        if (room.taken) {
+            requests++;
+            bytes += room.sizeBytes;
+        }
+        return room.taken;
+    }
+
+    private synchronized void release(Room room) {
+        if (room.taken) {
+            room.taken = false;
+            requests--;
+            bytes -= room.sizeBytes;
+        }
+    }
+
+    /** The room of one request. It is released once, also if its step is run again. */
+    private static final class Room {
+        final int sizeBytes;
+        final CompletableFuture<Reply> outcome = new CompletableFuture<>();
+        boolean taken;
+
+        Room(int sizeBytes) {
+            this.sizeBytes = sizeBytes;
+        }
     }
 }

@@ -27,7 +27,7 @@ public final class Requests {
     private final Scheduler scheduler;
     private final Duration timeout;
     private final SessionPool sessions;
-    private final Quota requests = new Quota("requests", 32 << 20);
+    private final Quota quota;
     private final Polls polls;
     private final AtomicLong nextWarningNanos;
     private volatile boolean closed;
@@ -37,7 +37,8 @@ public final class Requests {
         this.scheduler = scheduler;
         this.timeout = timeout;
         sessions = new SessionPool(cluster, scheduler, timeout);
-        polls = new Polls(cluster, this);
+        quota = new Quota(32 << 20, scheduler);
+        polls = new Polls(cluster, scheduler, this::hasStopped, this::maybeWarn);
         nextWarningNanos = new AtomicLong(scheduler.nanoTime());
     }
 
@@ -52,21 +53,21 @@ public final class Requests {
 
     /** Proposes a command in a session, which repeats it as needed and applies it once. */
     public CompletableFuture<Reply> once(Request.Command command, Duration limit) {
-        return send(command, limit, requests, timeLeft -> sessions.propose(command, timeLeft));
+        return send(command, limit, timeLeft -> sessions.propose(command, timeLeft));
     }
 
     /** Proposes a command without a session. An unknown outcome is reported to the caller. */
     public CompletableFuture<Reply> propose(Request.Command command, Duration limit) {
-        return send(command, limit, requests, timeLeft -> cluster.propose(command, timeLeft.get()));
+        return send(command, limit, timeLeft -> cluster.propose(command, timeLeft.get()));
     }
 
     /** Proposes a command that does no harm twice, such as a renewal. It needs no session, and yet follows a change of leader. */
     public CompletableFuture<Reply> repeat(Request.Command command, Duration limit) {
-        return send(command, limit, requests, timeLeft -> Resender.send(cluster, scheduler, command, timeLeft.get()));
+        return send(command, limit, timeLeft -> Resender.send(cluster, scheduler, command, timeLeft.get()));
     }
 
     public CompletableFuture<Reply> ask(Request.Question question) {
-        return send(question, timeout, requests, timeLeft -> cluster.ask(question, timeLeft.get()));
+        return send(question, timeout, timeLeft -> cluster.ask(question, timeLeft.get()));
     }
 
     public Polls polls() {
@@ -107,11 +108,11 @@ public final class Requests {
     }
 
     /** Makes one try. */
-    interface Sender {
+    private interface Sender {
         CompletableFuture<Reply> send(Supplier<Duration> timeLeft);
     }
 
-    CompletableFuture<Reply> send(Request request, Duration limit, Quota quota, Sender sender) {
+    private CompletableFuture<Reply> send(Request request, Duration limit, Sender sender) {
         int sizeBytes;
         try {
             sizeBytes = Wire.check(request);

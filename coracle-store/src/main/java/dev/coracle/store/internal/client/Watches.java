@@ -4,7 +4,6 @@ import dev.coracle.store.Event;
 import dev.coracle.store.KeyValue;
 import dev.coracle.store.Op;
 import dev.coracle.store.Span;
-import dev.coracle.store.Store;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.Watch;
 import dev.coracle.store.internal.model.Names;
@@ -16,6 +15,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -23,32 +23,35 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The open watches of a process. Each is a cursor, which asks for its next events when its listener is done. Thread-safe. */
+/**
+ * The open watches of a process. Each is a cursor, which asks for its next events when its listener is done. If a step throws, the
+ * watch ends, so it never has a gap. Thread-safe.
+ */
 public final class Watches {
-    private static final Logger LOG = LoggerFactory.getLogger(Store.class);
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
     private final Requests requests;
+    private final Scheduler scheduler;
     private final Executor listeners;
     private final Set<Subscription> open = Collections.synchronizedSet(new LinkedHashSet<>());
 
     public Watches(Requests requests, Executor callbacks) {
         this.requests = requests;
+        scheduler = requests.scheduler();
         listeners = new ListenerExecutor(callbacks);
     }
 
     /** Reports the events from a revision on, one revision a call. */
     public Watch follow(Span span, long fromRevision, Consumer<List<Event>> onEvents) {
         Subscription watch = new Subscription(span, null, onEvents);
-        open.add(watch);
-        watch.poll(new Request.Cursor(0, fromRevision, 0));
+        watch.begin(() -> watch.poll(new Request.Cursor(0, fromRevision, 0)));
         return watch;
     }
 
     /** Reports the content and then its events, and the content again whenever events were missed. */
     public Watch mirror(Span span, Consumer<List<KeyValue>> onContent, Consumer<List<Event>> onEvents) {
         Subscription watch = new Subscription(span, onContent, onEvents);
-        open.add(watch);
-        watch.load(onContent);
+        watch.begin(() -> watch.load(onContent));
         return watch;
     }
 
@@ -62,6 +65,17 @@ public final class Watches {
         private final Consumer<List<Event>> onEvents;
         private final CompletableFuture<Watch> ended = new CompletableFuture<>();
 
+        /** Completes with true when the watch fails or is closed. Unlike failing {@link #ended}, that takes no memory. */
+        private final CompletableFuture<Boolean> over = new CompletableFuture<>();
+
+        private volatile @Nullable Throwable endedBy;
+
+        /** The latest poll. */
+        private volatile @Nullable CompletableFuture<Reply> polled;
+
+        /** What {@link #ended()} has returned last. Guarded by this. */
+        private @Nullable CompletableFuture<Watch> shown;
+
         /** The events of a revision whose end has not arrived. Used by one request's callback after the other. */
         private final List<Event> incomplete = new ArrayList<>();
 
@@ -69,6 +83,16 @@ public final class Watches {
             this.span = span;
             this.onContent = onContent;
             this.onEvents = onEvents;
+        }
+
+        void begin(Runnable first) {
+            scheduler.whenDone(over, this::finish);
+            try {
+                open.add(this);
+                first.run();
+            } catch (RuntimeException | Error thrown) {
+                fail(thrown);
+            }
         }
 
         void load(Consumer<List<KeyValue>> listener) {
@@ -80,7 +104,7 @@ public final class Watches {
         }
 
         void poll(Request.Cursor from) {
-            step(() -> requests.polls().poll(new Request.AwaitChanges(span, from)), () -> poll(from), reply -> {
+            step(() -> ask(from), () -> poll(from), reply -> {
                 Reply.Changes changes = (Reply.Changes) reply;
                 for (Event event : changes.events()) {
                     deliverBefore(event.revision());
@@ -91,11 +115,20 @@ public final class Watches {
             });
         }
 
+        private CompletableFuture<Reply> ask(Request.Cursor from) {
+            CompletableFuture<Reply> poll = requests.polls().poll(new Request.AwaitChanges(span, from));
+            polled = poll;
+            if (over.isDone()) {
+                poll.cancel(false);
+            }
+            return poll;
+        }
+
         private void deliverBefore(long revision) {
             if (!incomplete.isEmpty() && incomplete.get(0).revision() < revision) {
                 List<Event> events = List.copyOf(incomplete);
                 incomplete.clear();
-                if (!ended.isDone()) {
+                if (!over.isDone()) {
                     onEvents.accept(events);
                 }
             }
@@ -103,23 +136,26 @@ public final class Watches {
 
         /** Makes a request, and passes its result on, on a thread that may run the listener. */
         private <T> void step(Supplier<CompletableFuture<T>> request, Runnable again, Consumer<T> next) {
-            if (ended.isDone()) {
+            if (over.isDone()) {
                 return;
             }
-            var unused = request.get()
-                    .whenCompleteAsync(
-                            (result, failure) -> {
-                                try {
-                                    if (failure != null) {
-                                        onFailure(failure, again);
-                                    } else if (!ended.isDone()) {
-                                        next.accept(result);
-                                    }
-                                } catch (RuntimeException | Error thrown) {
-                                    fail(thrown);
-                                }
-                            },
-                            listeners);
+            scheduler.whenDone(
+                    request.get(),
+                    (result, failure) -> listeners.execute(() -> {
+                        try {
+                            if (over.isDone()) {
+                                return;
+                            }
+                            if (failure == null) {
+                                next.accept(result);
+                            } else {
+                                onFailure(failure, again);
+                            }
+                        } catch (Throwable thrown) {
+                            fail(thrown);
+                        }
+                    }),
+                    this::fail);
         }
 
         private void onFailure(Throwable failure, Runnable again) {
@@ -131,21 +167,39 @@ public final class Watches {
         }
 
         private void fail(Throwable failure) {
+            if (!over.isDone()) {
+                endedBy = failure;
+                over.complete(true);
+            }
+        }
+
+        private void finish() {
             open.remove(this);
-            if (ended.completeExceptionally(failure)) {
+            CompletableFuture<Reply> last = polled;
+            if (last != null) {
+                last.cancel(false);
+            }
+            Throwable failure = endedBy;
+            if (failure == null) {
+                ended.complete(this);
+            } else if (ended.completeExceptionally(new CompletionException(failure))) {
                 LOG.warn("the watch of {} has ended", Names.quote(span.key()), failure);
             }
         }
 
         @Override
-        public CompletableFuture<Watch> ended() {
-            return ended.copy();
+        public synchronized CompletableFuture<Watch> ended() {
+            // Each copy takes memory until the watch ends, so a new one is made only if the last is done.
+            if (shown == null || shown.isDone()) {
+                shown = scheduler.forApplication(ended);
+            }
+            return shown;
         }
 
         @Override
         public void close() {
-            open.remove(this);
-            ended.complete(this);
+            over.complete(true);
+            finish();
         }
     }
 }

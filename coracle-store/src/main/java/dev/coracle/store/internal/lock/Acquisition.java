@@ -6,6 +6,7 @@ import dev.coracle.store.Op;
 import dev.coracle.store.Result;
 import dev.coracle.store.Span;
 import dev.coracle.store.internal.client.Failures;
+import dev.coracle.store.internal.client.LocalQueues;
 import dev.coracle.store.internal.client.Requests;
 import dev.coracle.store.internal.client.Scheduler;
 import dev.coracle.store.internal.model.Reply;
@@ -14,10 +15,14 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** One call that wants a lock. It queues a {@link Claim}, waits for its turn, and begins again if the claim is lost. */
+/**
+ * One call that wants a lock. It queues a {@link Claim}, waits for its turn, and begins again if the claim is lost. If a step
+ * throws, the call fails and its claim is withdrawn.
+ */
 final class Acquisition {
     /** For a call that waits for ever. */
     static final long FOREVER = Long.MAX_VALUE;
@@ -25,8 +30,8 @@ final class Acquisition {
     /** How long the cluster has for its first answer at least, however short the timeout is. */
     private static final long FIRST_ANSWER_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    /** The timer keeps this object in memory, so it waits for distant deadlines in steps. */
-    private static final long MAX_STEP_NANOS = TimeUnit.SECONDS.toNanos(1);
+    /** The timer keeps this object in memory, so it waits for a distant deadline in steps, which double from this one on. */
+    private static final long FIRST_STEP_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /** The claim that is first in the queue, with its create revision. */
     record Won(Claim claim, long token) {}
@@ -41,7 +46,9 @@ final class Acquisition {
     private final LeaseKeeper keeper;
     private final Requests requests;
     private final Scheduler scheduler;
+    private final LocalQueues localQueues;
     private final LongSupplier numbers;
+    private final Consumer<Throwable> onError = Scheduler.failing(outcome);
 
     /** Written before {@link #outcome} is read, and read after that is completed, so that one side withdraws it. */
     private final AtomicReference<@Nullable Claim> current = new AtomicReference<>();
@@ -63,15 +70,20 @@ final class Acquisition {
         this.requests = requests;
         this.scheduler = scheduler;
         this.numbers = numbers;
+        localQueues = requests.polls().localQueues();
         startNanos = scheduler.nanoTime();
     }
 
     void begin() {
-        var unused = outcome.whenComplete((won, failure) -> withdrawUnlessWon());
-        if (timeoutNanos != FOREVER) {
-            watchDeadline();
+        try {
+            scheduler.whenDone(outcome, (won, failure) -> withdrawUnlessWon(), thrown -> withdrawUnlessWon());
+            if (timeoutNanos != FOREVER) {
+                watchDeadline();
+            }
+            enqueue();
+        } catch (RuntimeException | Error thrown) {
+            onError.accept(thrown);
         }
-        enqueue();
     }
 
     private void withdrawUnlessWon() {
@@ -87,7 +99,8 @@ final class Acquisition {
         } else if (!maybeGiveUp()) {
             long passedNanos = scheduler.nanoTime() - startNanos;
             long nextNanos = passedNanos < timeoutNanos ? timeoutNanos : FIRST_ANSWER_NANOS;
-            scheduler.schedule(this::watchDeadline, Math.min(nextNanos - passedNanos, MAX_STEP_NANOS));
+            long stepNanos = Math.max(FIRST_STEP_NANOS, passedNanos);
+            scheduler.schedule(this::watchDeadline, Math.min(nextNanos - passedNanos, stepNanos), onError);
         }
     }
 
@@ -104,33 +117,39 @@ final class Acquisition {
         if (outcome.isDone()) {
             return;
         }
-        var unused = keeper.lease().whenComplete((lease, failure) -> {
-            if (failure == null) {
-                enqueue(lease);
-            } else {
-                retryOrFail(failure, this::enqueue);
-            }
-        });
+        scheduler.whenDone(
+                keeper.lease(),
+                (lease, failure) -> {
+                    if (failure == null) {
+                        enqueue(lease);
+                    } else {
+                        retryOrFail(failure, this::enqueue);
+                    }
+                },
+                onError);
     }
 
     private void enqueue(ProcessLease lease) {
         String suffix = Long.toHexString(lease.id) + "-" + numbers.getAsLong();
         Claim claim = new Claim(lease, queue.key().concat(ByteString.copyFromUtf8(suffix)), requests);
-        if (outcome.isDone() || !lease.maybeAdd(claim)) {
-            scheduler.schedule(this::enqueue, 0);
-            return;
-        }
-        current.set(claim);
         // A call that will not wait does not queue behind others.
         Op.Txn txn = (timeoutNanos == 0 ? Op.when(Compare.absent(queue)) : Op.when())
                 .then(
                         Op.put(claim.key, value).withLease(lease.id),
                         Op.get(queue).withContent(Op.Get.Content.COUNT));
-        var unusedPlaced =
-                claim.place(txn, keeper.ttl()).whenComplete((result, failure) -> onPlaced(claim, result, failure));
-        var unusedLost = claim.lost.thenRun(() -> beginAgain(claim));
-        if (outcome.isDone()) {
-            withdrawUnlessWon();
+        if (outcome.isDone() || !lease.maybeAdd(claim)) {
+            later(this::enqueue);
+            return;
+        }
+        current.set(claim);
+        try {
+            scheduler.whenDone(
+                    claim.place(txn, keeper.ttl()), (result, failure) -> onPlaced(claim, result, failure), onError);
+            scheduler.whenDone(claim.lost, (reason, failure) -> beginAgain(claim), onError);
+        } finally {
+            if (outcome.isDone()) {
+                withdrawUnlessWon();
+            }
         }
     }
 
@@ -146,8 +165,24 @@ final class Acquisition {
         } else {
             answered = true;
             if (!maybeGiveUp()) {
-                awaitTurn(claim, result.revision());
+                awaitOlderOnes(claim, result.revision());
             }
+        }
+    }
+
+    /** Waits until the claim is the oldest one of this process in the queue. */
+    private void awaitOlderOnes(Claim claim, long createRevision) {
+        Runnable leave = () -> localQueues.leave(queue, createRevision);
+        // Arranged before it joins, so that no error can leave it there, in the way of the others.
+        scheduler.whenDone(claim.lost, leave);
+        CompletableFuture<Boolean> oldest = localQueues.join(queue, createRevision);
+        if (claim.lost.isDone()) {
+            leave.run();
+        } else if (oldest.isDone()) {
+            awaitTurn(claim, createRevision);
+        } else {
+            // On a stack of its own, since a whole queue may end at once, each waiter waking the next.
+            scheduler.whenDone(oldest, (first, failure) -> later(() -> awaitTurn(claim, createRevision)), onError);
         }
     }
 
@@ -155,20 +190,25 @@ final class Acquisition {
         if (!isCurrent(claim)) {
             return;
         }
-        var unused = requests.polls().poll(new Request.AwaitTurn(queue, claim.key, createRevision))
-                .whenCompleteAsync(
-                        (turn, failure) -> {
-                            if (failure != null) {
-                                retryOrFail(failure, () -> awaitTurn(claim, createRevision));
-                            } else if (turn == Reply.Turn.FIRST) {
-                                win(claim, createRevision);
-                            } else if (turn == Reply.Turn.GONE) {
-                                beginAgain(claim);
-                            } else {
-                                awaitTurn(claim, createRevision);
-                            }
-                        },
-                        scheduler.callbacks());
+        scheduler.whenDone(
+                requests.polls().poll(new Request.AwaitTurn(queue, claim.key, createRevision)),
+                (turn, failure) -> {
+                    if (failure != null) {
+                        retryOrFail(failure, () -> awaitTurn(claim, createRevision));
+                    } else if (turn == Reply.Turn.FIRST) {
+                        win(claim, createRevision);
+                        localQueues.leave(queue, createRevision);
+                    } else if (turn == Reply.Turn.GONE) {
+                        beginAgain(claim);
+                    } else {
+                        awaitTurn(claim, createRevision);
+                    }
+                },
+                onError);
+    }
+
+    private void later(Runnable step) {
+        scheduler.schedule(step, 0, onError);
     }
 
     private boolean isCurrent(Claim claim) {
@@ -176,9 +216,11 @@ final class Acquisition {
     }
 
     private void win(Claim claim, long token) {
+        // Made first, so that nothing can fail while the claim has no owner.
+        Optional<Won> won = Optional.of(new Won(claim, token));
         if (!claim.lease.isValid()) {
             beginAgain(claim);
-        } else if (current.compareAndSet(claim, null) && !outcome.complete(Optional.of(new Won(claim, token)))) {
+        } else if (current.compareAndSet(claim, null) && !outcome.complete(won)) {
             var unused = claim.withdraw();
         }
     }
@@ -191,7 +233,7 @@ final class Acquisition {
     }
 
     private void retryOrFail(Throwable failure, Runnable again) {
-        if (!requests.maybeRetry(failure, again)) {
+        if (!requests.maybeRetry(failure, () -> later(again))) {
             outcome.completeExceptionally(requests.hasStopped() ? Failures.stopped() : failure);
         }
     }

@@ -45,6 +45,7 @@ public final class StoreMember implements Cluster {
         heaps = new HeapKeeper(raft, machine, world.threads().heap(), world.clock().nanoTime());
         machine.open(raft.clusterId(), questions);
         ticker.execute(this::tick);
+        ticker.repeat(this::tick, TICK_NANOS);
         var unused = raft.stopped().thenRun(this::stopWorkers);
     }
 
@@ -53,7 +54,6 @@ public final class StoreMember implements Cluster {
     }
 
     private void tick() {
-        ticker.schedule(this::tick, TICK_NANOS);
         long nowNanos = world.clock().nanoTime();
         if (!leads) {
             leadsSinceNanos = nowNanos;
@@ -101,10 +101,14 @@ public final class StoreMember implements Cluster {
 
     @Override
     public CompletableFuture<Reply> poll(Request.Question question, Duration timeout) {
-        return offTheWorker(machine.queryAsync(question, timeout));
+        CompletableFuture<Reply> answer = machine.queryAsync(question, timeout);
+        CompletableFuture<Reply> reply = offTheWorker(answer);
+        // A poll that is canceled frees its place.
+        var unused = reply.whenComplete((done, failure) -> answer.cancel(false));
+        return reply;
     }
 
-    /** The application's callbacks must not run on the thread that answers everybody's questions. */
+    /** The callers' steps must not run on the thread that answers everybody's questions. */
     private CompletableFuture<Reply> offTheWorker(CompletableFuture<Reply> answer) {
         return answer.isDone()
                 ? answer

@@ -57,6 +57,11 @@ public final class DrivenThreads implements World.Threads {
         };
     }
 
+    public World world() {
+        World real = World.real();
+        return new World(clock(), real.disk(), real.random(), this, real.networks());
+    }
+
     /** Runs all tasks that are due. Like real workers, it outlasts the injected error. */
     public void work() {
         for (int i = 0; i < tasks.size(); i++) {

@@ -8,7 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class QuotaTest {
-    private final Quota quota = new Quota("requests", 100);
+    private final Quota quota = new Quota(100, new Scheduler(new DrivenThreads(() -> 0).world()));
 
     @Test
     void aRequestBeyondTheCountOrTheBytesIsRefusedUnsent() {
@@ -20,6 +20,16 @@ class QuotaTest {
             assertThat(quota.within(0, () -> pending)).isNotDone();
         }
         assertThat(quota.within(0, () -> null)).isCompletedExceptionally();
+    }
+
+    @Test
+    void aRequestThatThrowsFailsAndLeavesItsRoom() {
+        assertThat(quota.within(100, () -> {
+                    throw new OutOfMemoryError("injected");
+                }))
+                .isCompletedExceptionally();
+
+        assertThat(quota.within(100, CompletableFuture::new)).isNotDone();
     }
 
     @Test

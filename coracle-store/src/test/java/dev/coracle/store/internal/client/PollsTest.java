@@ -1,0 +1,183 @@
+package dev.coracle.store.internal.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.coracle.ClientSession;
+import dev.coracle.CommandRefusedException;
+import dev.coracle.Raft;
+import dev.coracle.RaftException;
+import dev.coracle.store.Event;
+import dev.coracle.store.KeyValue;
+import dev.coracle.store.Span;
+import dev.coracle.store.StoreException;
+import dev.coracle.store.StoreStatus;
+import dev.coracle.store.Watch;
+import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.Request;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** The polls and watches of a connected process, with a member whose answers the test gives. */
+class PollsTest implements Cluster {
+    private static final Span KEY = Span.of("a");
+    private static final Reply FULL = new Reply.Refused(StoreException.Kind.OVERLOADED, "no place");
+
+    private long nanos;
+    private final DrivenThreads threads = new DrivenThreads(() -> nanos);
+    private final Scheduler scheduler = new Scheduler(threads.world());
+    private final Requests requests = new Requests(this, scheduler, Duration.ofSeconds(10));
+    private final Watches watches = new Watches(requests, threads.dependents());
+    private final List<Request.Question> asked = new ArrayList<>();
+    private Function<Request.Question, CompletableFuture<Reply>> member = question -> new CompletableFuture<>();
+
+    private CompletableFuture<Reply> changes(long revision) {
+        return requests.polls().poll(new Request.AwaitChanges(KEY, new Request.Cursor(0, revision, 0)));
+    }
+
+    private static long revisionOf(Request.Question question) {
+        return ((Request.AwaitChanges) question).from().revision();
+    }
+
+    private void passRounds(int rounds) {
+        for (int i = 0; i < rounds; i++) {
+            nanos += Polls.ROUND_NANOS;
+            threads.work();
+        }
+    }
+
+    @Test
+    void refusedQuestionsAreAskedAgainInTurnAtALimitedRate() {
+        int places = PollKind.WATCHES.places();
+        member = question ->
+                revisionOf(question) < places ? new CompletableFuture<>() : CompletableFuture.completedFuture(FULL);
+        List<CompletableFuture<Reply>> polls = IntStream.range(0, places + 4 * Polls.ROUND_PLACES + 1)
+                .mapToObj(this::changes)
+                .toList();
+        assertThat(asked).as("each is asked at once").hasSameSizeAs(polls);
+        polls.get(places).cancel(false);
+        asked.clear();
+
+        passRounds(4);
+
+        assertThat(asked).hasSize(4 * Polls.ROUND_PLACES).doesNotHaveDuplicates();
+        assertThat(asked).noneMatch(question -> revisionOf(question) <= places);
+        assertThat(polls.stream().filter(CompletableFuture::isDone)).hasSize(1);
+    }
+
+    @Test
+    void aSilentMemberGetsABoundedNumberOfQuestionsAndTheOthersEndWithTheStore() {
+        int limit = PollKind.WATCHES.places() + Polls.SPARE_PLACES + Polls.ROUND_PLACES;
+        List<CompletableFuture<Reply>> polls =
+                IntStream.range(0, limit + 1000).mapToObj(this::changes).toList();
+        passRounds(3);
+        assertThat(asked).hasSize(limit);
+
+        var unusedTurn = requests.polls().poll(new Request.AwaitTurn(KEY, KEY.key(), 1));
+        assertThat(asked).as("waiters have places of their own").hasSize(limit + 1);
+
+        var unusedClosed = requests.close();
+        passRounds(1);
+        assertThat(polls.subList(limit, polls.size())).allMatch(CompletableFuture::isCompletedExceptionally);
+    }
+
+    @Test
+    void aWatchOutlastsATimeoutThatAnEarlierVersionReportsAsARefusal() {
+        String text = "the query threw: dev.coracle.RaftException: the member did not get to the read in time";
+        member = question -> CompletableFuture.failedFuture(new RaftException(
+                RaftException.Kind.REFUSED,
+                RaftException.Certainty.NOT_DONE,
+                null,
+                text,
+                new CommandRefusedException(text)));
+        Watch watch = watches.follow(KEY, 1, events -> {});
+
+        passRounds(3);
+
+        assertThat(watch.ended().isDone()).isFalse();
+        assertThat(asked).hasSize(3);
+    }
+
+    @Test
+    void afterAnErrorAtAnyStepAWatchEndsOrHasNoGap() {
+        for (int step = 0; ; step++) {
+            asked.clear();
+            // Every other question is refused, and the rest get one event each, up to revision 3.
+            member = question -> {
+                long revision = revisionOf(question);
+                Event event = new Event(new KeyValue(KEY.key(), KEY.key(), 1, revision, revision, 0), null);
+                return revision > 3
+                        ? new CompletableFuture<>()
+                        : CompletableFuture.completedFuture(
+                                asked.size() % 2 == 1
+                                        ? FULL
+                                        : new Reply.Changes(List.of(event), new Request.Cursor(0, revision + 1, 0)));
+            };
+            List<Long> heard = new ArrayList<>();
+
+            threads.failAfter(step);
+            Watch watch = watches.follow(KEY, 1, events -> {
+                threads.use();
+                heard.add(events.get(0).revision());
+            });
+            passRounds(3);
+            boolean failed = threads.hasFailed();
+            passRounds(20);
+
+            assertThat(heard)
+                    .as("step %d", step)
+                    .isEqualTo(List.of(1L, 2L, 3L).subList(0, watch.ended().isDone() ? heard.size() : 3));
+            watch.close();
+            if (!failed) {
+                assertThat(step).isGreaterThan(20);
+                return;
+            }
+        }
+    }
+
+    @Override
+    public CompletableFuture<Reply> poll(Request.Question question, Duration timeout) {
+        threads.use();
+        asked.add(question);
+        return member.apply(question);
+    }
+
+    @Override
+    public CompletableFuture<Reply> propose(Request.Command command, Duration timeout) {
+        throw new UnsupportedOperationException("this member is only polled");
+    }
+
+    @Override
+    public CompletableFuture<ClientSession<Request, Reply>> openSession() {
+        throw new UnsupportedOperationException("this member is only polled");
+    }
+
+    @Override
+    public CompletableFuture<Reply> ask(Request.Question question, Duration timeout) {
+        throw new UnsupportedOperationException("this member is only polled");
+    }
+
+    @Override
+    public boolean hasStopped() {
+        return false;
+    }
+
+    @Override
+    public Optional<Raft<?, ?, ?>> member() {
+        return Optional.empty();
+    }
+
+    @Override
+    public @Nullable StoreStatus localStatus() {
+        return null;
+    }
+
+    @Override
+    public void close() {}
+}
