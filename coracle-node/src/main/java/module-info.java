@@ -1,5 +1,5 @@
-/** A durable Raft node: the agents around the core, and the seams to log, snapshots, network and state machine. */
-@SuppressWarnings("module") // those who are named here are built after the node, so the compiler cannot find them
+/** A durable Raft node: the agents that drive the Raft core, and the interfaces to storage, network and state machine. */
+@SuppressWarnings("module") // The modules named below are built later, so the compiler cannot find them.
 module dev.coracle.node {
     requires transitive dev.coracle.raft;
     requires static transitive org.jspecify;

@@ -1,43 +1,46 @@
 package dev.coracle.node;
 
 /**
- * Work in small turns, without a thread of its own. Production gives each agent a thread; the simulator calls agents in
- * an order of its own.
+ * A task that does its work in short steps, called turns, and has no thread of its own. In production each agent is
+ * given a thread. The simulator calls all agents on one thread, in an order that it chooses.
  */
 public interface Agent {
     /**
-     * Does what there is to do and returns at once.
+     * Runs one turn: does the work that is available, and returns without waiting for more.
      *
-     * @param nowNanos the monotonic time
-     * @return how much was done; 0 means that the caller may rest until the agent is woken
+     * @param nowNanos the current monotonic time
+     * @return the amount of work done; 0 means that the caller may sleep until the agent is woken
      */
     int doWork(long nowNanos);
 
     /**
-     * How long the caller may rest after a turn in which nothing was done, unless the agent is woken before. By default as
-     * long as the caller likes.
+     * Returns how long the caller may sleep after a turn that did no work, unless the agent is woken earlier. By
+     * default there is no limit.
      */
     default long restNanos(long nowNanos) {
         return Long.MAX_VALUE;
     }
 
-    /** The agent's name, for its thread and for messages. */
+    /** Returns the agent's name, which is used in its thread's name and in log messages. */
     String name();
 
     /**
-     * Sets what is called, by any thread, when there is new work for this agent. Called once, before the first turn.
+     * Sets the callback that wakes this agent. Any thread may run the callback when there is new work. This method is
+     * called once, before the first turn.
      */
     void onWork(Runnable wakeUp);
 
     /**
-     * Sets what may be called instead, by threads of the node that have just brought work and have nothing better to do:
-     * it may run the agent on the calling thread, which saves the wake-up of another. Called once, before the first turn,
-     * by those who offer it. For agents whose turns wait for nothing, neither for a disk nor for user code; others ignore
-     * it.
+     * Sets a callback that may run this agent directly on the calling thread, which avoids waking another thread. A
+     * node's thread uses it in place of the {@link #onWork} callback when it has just queued work and is otherwise
+     * idle.
+     *
+     * <p>This method is called at most once, before the first turn. An agent whose turns may block, on a disk or in
+     * application code, must ignore the callback, as the default does.
      */
     default void onHelp(Runnable help) {}
 
-    /** An agent that has nothing to do. */
+    /** Returns an agent that never has any work. */
     static Agent idle(String name) {
         return new Agent() {
             @Override

@@ -14,41 +14,52 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A thread that runs one agent. Idle, it spins for a few microseconds and then sleeps until it is woken or its time is
- * up. Waking a sleeping thread is what costs, so a running one is never woken; and a thread that brings work and has
- * nothing better to do can {@link #help}: it runs the agent itself while the agent's own thread sleeps on.
+ * A thread that runs one agent. When the agent is idle, the thread spins for a few microseconds, and then sleeps until
+ * it is woken or its sleep time ends. Waking a sleeping thread is expensive, so a running thread is only signalled. A
+ * thread that has queued work and is otherwise idle can also call {@link #help} to run the agent itself, while the
+ * agent's own thread keeps sleeping.
  *
- * <p>Whoever runs the agent owns it. One word says who, so that two never do, and that no wake-up is lost: work is
- * queued first and signalled then, and an owner that was signalled cannot rest without looking again.
+ * <p>The thread that currently runs the agent is called its owner. One atomic state variable ensures that there is at
+ * most one owner, and that no wake-up is lost: callers queue work before they signal, and a signalled owner must run
+ * another turn before it may sleep.
  */
 public final class AgentRunner implements AutoCloseable {
-    /** Longer than a hand-off between two running threads takes, shorter than a wake-up. */
+    /**
+     * How often an idle thread spins before it sleeps. The spin outlasts a hand-off between two running threads, but is
+     * shorter than a wake-up.
+     */
     private static final int SPINS = 64;
 
-    /** How many turns a helper takes before it leaves the rest to the agent's own thread. */
+    /** How many turns a thread runs in {@link #help} before it leaves the remaining work to the agent's own thread. */
     private static final int MAX_HELPER_TURNS = 4;
 
-    /** How many times longer than the loop, which keeps time, the other agents sleep: they are woken for their work. */
+    /**
+     * Other agents sleep this many times longer than the loop. The loop must wake for ticks, while the others are woken
+     * when work arrives.
+     */
     private static final int IDLE_FACTOR = 20;
 
-    /** The longest of these sleeps: nobody wakes an agent when a full disk has room again. */
+    /**
+     * The longest sleep of an agent other than the loop. Agents must poll, because nothing wakes them when a full disk
+     * has room again.
+     */
     private static final long MAX_IDLE_NANOS = 1_000_000_000;
 
-    /** How long closing waits for application code. */
+    /** How long {@link #close} waits for a thread that is running application code. */
     private static final long CLOSE_TIMEOUT_MILLIS = 5_000;
 
     private static final Logger LOGGER = LoggerFactory.getLogger(RaftNode.class);
 
-    /** Nobody owns the agent, and its thread sleeps. */
+    /** State: no thread is running the agent, and the agent's own thread sleeps. */
     private static final int ASLEEP = 0;
 
-    /** Somebody runs it. */
+    /** State: some thread is running the agent. */
     private static final int RUNNING = 1;
 
-    /** Somebody runs it, and there may be work that this turn has not seen. */
+    /** State: some thread is running the agent, and work may have arrived that the current turn has not seen. */
     private static final int SIGNALLED = 2;
 
-    /** It was handed to its thread, which wakes up. */
+    /** State: the agent is reserved for its own thread, which is waking up. */
     private static final int WAKING = 3;
 
     private static final VarHandle STATE;
@@ -69,16 +80,28 @@ public final class AgentRunner implements AutoCloseable {
     private volatile int state = RUNNING;
     private volatile boolean closed;
 
-    /** How long the agent's thread may sleep, as the agent said to those who helped since that thread slept. The owner's. */
+    /**
+     * The shortest {@link Agent#restNanos} that helping threads have seen since the agent's own thread went to sleep.
+     * Accessed only by the thread that is running the agent.
+     */
     private long restNanos = Long.MAX_VALUE;
 
-    /** When the agent's thread wakes by itself. The owner's. */
+    /**
+     * The time at which the agent's sleeping thread wakes up by itself. Accessed only by the thread that is running the
+     * agent.
+     */
     private long wakesNanos;
 
-    /** What the agent threw while another thread helped. Belongs to the owner. */
+    /**
+     * The exception that the agent threw inside {@link #help}, or null. The agent's own thread reports it. Accessed
+     * only by the thread that is running the agent.
+     */
     private @Nullable Throwable thrown;
 
-    /** The thread that helps. Only of interest to that thread itself. */
+    /**
+     * The foreign thread that is running this agent in {@link #help}, or null. {@link #close} uses it to avoid waiting
+     * for itself. It need not be volatile, because a thread only compares it with itself.
+     */
     private @Nullable Thread helper;
 
     private AgentRunner(String name, Agent agent, Clock clock, long maxSleepNanos, Consumer<Throwable> onError) {
@@ -91,11 +114,11 @@ public final class AgentRunner implements AutoCloseable {
     }
 
     /**
-     * Starts a thread for an agent.
+     * Starts a thread that runs an agent.
      *
      * @param name the thread's name
-     * @param maxSleepNanos how long it sleeps at most; for the loop not more than a tick
-     * @param onError hears of what the agent threw, on its thread, which ends then
+     * @param maxSleepNanos the longest time that the thread sleeps; for a node's loop, at most one tick
+     * @param onError called on the new thread if the agent throws; the thread then ends
      */
     public static AgentRunner start(
             String name, Agent agent, Clock clock, long maxSleepNanos, Consumer<Throwable> onError) {
@@ -110,9 +133,10 @@ public final class AgentRunner implements AutoCloseable {
     }
 
     /**
-     * Starts a thread for each of a node's agents, named after node and agent. The loop's sleeps half a tick at most.
+     * Starts a thread for each of a node's agents, named after the node and the agent. The loop's thread sleeps for at
+     * most half a tick.
      *
-     * @return what stops the node, ends the threads, and waits for them as {@link #close} does
+     * @return a handle whose {@code close} stops the node, ends the threads, and waits for them as {@link #close} does
      */
     public static AutoCloseable startAll(RaftNode node, NodeConfig config, Clock clock, Consumer<Throwable> onError) {
         List<AgentRunner> runners = new ArrayList<>();
@@ -125,7 +149,7 @@ public final class AgentRunner implements AutoCloseable {
         return () -> {
             node.close();
             runners.forEach(AgentRunner::close);
-            // What one agent handed to another that had ended already.
+            // Run each agent once more, since it may have been given work after its thread had ended.
             for (Agent agent : node.agents()) {
                 if (!(agent instanceof ApplicationAgent application && application.isAbandoned())) {
                     agent.doWork(clock.nanoTime());
@@ -137,8 +161,8 @@ public final class AgentRunner implements AutoCloseable {
     private void run() {
         try {
             while (!closed) {
-                // An interrupt, by foreign code for example that an agent ran, would close the files of another agent's
-                // turn on this thread, and keep it from sleeping.
+                // Clear the interrupt flag, which application code may have set. It would keep this thread from
+                // sleeping, and would close any file that an agent uses on this thread.
                 Thread.interrupted();
                 state = RUNNING;
                 if (agent.doWork(clock.nanoTime()) != 0 || spinUntilSignalled()) {
@@ -153,7 +177,7 @@ public final class AgentRunner implements AutoCloseable {
                     }
                 }
             }
-            // What was queued before the end.
+            // One last turn handles the work that was queued before the runner was closed.
             agent.doWork(clock.nanoTime());
         } catch (Throwable cause) {
             onError.accept(cause);
@@ -168,8 +192,8 @@ public final class AgentRunner implements AutoCloseable {
     }
 
     /**
-     * How long to sleep. Where an agent that others helped wanted attention soon, it will again: to sleep for longer would
-     * cost a wake-up each time.
+     * Chooses how long the agent's thread sleeps. If the agent asked a helping thread for an early turn, it will
+     * probably ask again. The sleep is then kept equally short, because a longer one would need a wake-up each time.
      */
     private long planSleep() {
         long now = clock.nanoTime();
@@ -179,34 +203,49 @@ public final class AgentRunner implements AutoCloseable {
         return nanos;
     }
 
-    /** Notes how long the agent may rest now, and tells whether its thread wakes by itself until then. */
+    /**
+     * Records how long the agent may stay idle, and tells whether its sleeping thread will wake by itself within that
+     * time.
+     */
     private boolean mayRest() {
         long now = clock.nanoTime();
         long nanos = agent.restNanos(now);
         restNanos = Math.min(restNanos, nanos);
         long leftNanos = wakesNanos - now;
-        // A time that is over says nothing: the thread may have gone back to sleep, as another one ran the agent.
+        // A wake-up time in the past proves nothing: the thread may have found a helper running the agent, and gone
+        // back to sleep.
         return nanos == Long.MAX_VALUE || (leftNanos > 0 && leftNanos <= nanos);
     }
 
-    /** Gives the agent up, unless there may be work that nobody has seen. */
+    /**
+     * Marks the agent as not running, and returns true. Returns false instead if new work was signalled during the last
+     * turn.
+     */
     private boolean release() {
         return STATE.compareAndSet(this, RUNNING, ASLEEP);
     }
 
-    /** Sleeps until this thread owns the agent: it was handed over, or the time is up and nobody runs it. */
+    /**
+     * Sleeps until this thread may run the agent: either it was woken, or the time is up and no other thread is running
+     * the agent.
+     */
     private void sleep(long nanos) {
         LockSupport.parkNanos(this, nanos);
         while (state != WAKING && !STATE.compareAndSet(this, ASLEEP, RUNNING)) {
-            // The one who helps may just have counted on this thread to wake by itself, and hands the agent over now.
+            // Another thread is running the agent, and may be relying on this thread's timed wake-up. Signal that
+            // thread, so that it hands the agent back when it is done.
             wake();
             LockSupport.parkNanos(this, nanos);
         }
     }
 
-    /** Wakes the thread if it sleeps. Any thread may call, after it has queued the work. */
+    /**
+     * Makes the agent run another turn, and wakes its thread if that sleeps. Any thread may call this after it has
+     * queued work.
+     */
     public void wake() {
-        // Queues publish by ordered writes, which a later read may overtake.
+        // The queues publish work with ordered writes. Without a fence, the read of the state below could be reordered
+        // before such a write.
         VarHandle.fullFence();
         for (int seen = state; seen == ASLEEP || seen == RUNNING; seen = state) {
             if (STATE.compareAndSet(this, seen, seen == ASLEEP ? WAKING : SIGNALLED)) {
@@ -219,8 +258,8 @@ public final class AgentRunner implements AutoCloseable {
     }
 
     /**
-     * The same for a thread that may run the agent: takes some turns at once if nobody else does, and leaves what is left
-     * then to the agent's thread.
+     * Runs a few turns of the agent on the calling thread, and leaves any remaining work to the agent's own thread. If
+     * another thread is already running the agent, this method only calls {@link #wake}.
      */
     public void help() {
         VarHandle.fullFence();
@@ -243,14 +282,15 @@ public final class AgentRunner implements AutoCloseable {
             state = WAKING;
             LockSupport.unpark(thread);
         } else if (closed) {
-            // Its end waits for the agent.
+            // The runner was closed meanwhile, and its thread is waiting to run the agent's last turn.
             LockSupport.unpark(thread);
         }
     }
 
     /**
-     * Ends the thread after one more turn of its agent, and waits for it unless the agent itself calls. For a node's applier and
-     * snapshot writer it waits five seconds at most: the thread is then left in the state machine, and ends when that returns.
+     * Ends the thread after one more turn of its agent, and waits for the thread unless the agent itself is the caller.
+     * For a node's applier and snapshot writer, the wait is limited to five seconds. A thread that is still inside the
+     * state machine is then abandoned, and ends when the state machine returns.
      */
     @Override
     public void close() {

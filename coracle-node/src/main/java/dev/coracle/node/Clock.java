@@ -1,14 +1,14 @@
 package dev.coracle.node;
 
-/** Time. May be read by any thread. */
+/** A source of time. Any thread may read it. */
 @FunctionalInterface
 public interface Clock {
-    /** Nanoseconds since some moment. Monotonic, and with no relation to the calendar. */
+    /** Returns the nanoseconds since an arbitrary origin. The value is monotonic and unrelated to wall-clock time. */
     long nanoTime();
 
     /**
-     * The calendar's time in milliseconds since 1970. It may be wrong and may go back, so no part of consensus reads it. By
-     * default a clock's calendar begins with its first nanosecond.
+     * Returns the wall-clock time in milliseconds since 1970. It may be wrong or jump backwards, so consensus never
+     * depends on it. The default converts {@link #nanoTime} to milliseconds.
      */
     default long timeMillis() {
         return nanoTime() / 1_000_000;

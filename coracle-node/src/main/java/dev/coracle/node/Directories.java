@@ -10,28 +10,32 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lists, empties and sets aside the directories of a node. Each may be a symbolic link or a mount point. Such a directory
- * must stay in its place, and its files cannot be renamed to another file system.
+ * Lists, empties and moves aside the directories of a node. A directory may be a symbolic link or a mount point. In
+ * that case it must stay where it is, and its files cannot be renamed to another file system.
  */
 public final class Directories {
-    /** The directory that some file systems have at their root. */
+    /** The name of the recovery directory that some file systems create at their root. */
     public static final String LOST_AND_FOUND = "lost+found";
 
-    /** The file by which a node keeps others out of a directory that is a link or a mount point. */
+    /**
+     * The name of the lock file with which a node keeps other processes out of a directory that is a link or a mount
+     * point.
+     */
     public static final String LOCK = ".coracle-lock";
 
     private static final Logger LOG = LoggerFactory.getLogger(Directories.class);
 
-    /** The files of a member that left, or of one that was wiped. */
+    /** Matches the names of directories that hold the old files of a member that left its cluster or was wiped. */
     private static final Pattern SET_ASIDE = Pattern.compile(".*\\.(left|wiped)-\\d+(-\\d+)?");
 
     private Directories() {}
 
     /**
-     * The sorted names in a directory, without {@link #LOST_AND_FOUND}, {@link #LOCK} and what was {@linkplain #setAside set aside} in it.
+     * Returns the sorted names in a directory, except {@link #LOST_AND_FOUND}, {@link #LOCK} and subdirectories that
+     * {@linkplain #setAside hold old files}.
      *
-     * @return empty if the directory is missing
-     * @throws IOException also if it is a link whose target is missing
+     * @return an empty list if the directory does not exist
+     * @throws IOException if the directory cannot be read, or is a link whose target is missing
      */
     public static List<String> contents(Disk disk, Path directory) throws IOException {
         if (!disk.exists(disk.realPath(directory))) {
@@ -44,7 +48,10 @@ public final class Directories {
                 .toList();
     }
 
-    /** Deletes the {@link #contents} with all that is below them. Follows no link among them, and syncs nothing. */
+    /**
+     * Recursively deletes the {@link #contents} of a directory. Symbolic links in it are deleted without being
+     * followed. Nothing is synced.
+     */
     public static void deleteContents(Disk disk, Path directory) throws IOException {
         for (String name : contents(disk, directory)) {
             deleteTree(disk, directory.resolve(name));
@@ -63,11 +70,11 @@ public final class Directories {
     }
 
     /**
-     * Renames a directory to {@code target}; of a link or a mount point, only the contents are {@linkplain #moveContents
-     * moved}. The caller syncs the parents of both.
+     * Renames a directory to {@code target}. If the directory is a link or a mount point, it stays, and only its
+     * contents are {@linkplain #moveContents moved}. The caller must sync the parents of both paths.
      *
      * @param target must not exist
-     * @param suffix as for {@link #moveContents}
+     * @param suffix see {@link #moveContents}
      */
     public static void setAside(Disk disk, Path directory, Path target, String suffix) throws IOException {
         boolean link = disk.attributes(directory).kind() == Disk.Attributes.Kind.OTHER;
@@ -77,12 +84,13 @@ public final class Directories {
     }
 
     /**
-     * Moves the {@link #contents} of a directory into a new one, {@code target}. If that is on another file system, they
-     * stay in a subdirectory with the directory's name and a suffix, which is logged. May be repeated after a crash. The
-     * caller syncs the parent of {@code target}.
+     * Moves the {@link #contents} of a directory into the new directory {@code target}. If {@code target} is on another
+     * file system, the contents go into a subdirectory of {@code directory} instead, whose path is logged. The call may
+     * be repeated after a crash. The caller must sync the parent of {@code target}.
      *
      * @param target must not exist
-     * @param suffix {@code .left-N} or {@code .wiped-N}
+     * @param suffix {@code .left-N} or {@code .wiped-N}; appended to the directory's name to form the subdirectory's
+     *     name
      */
     public static void moveContents(Disk disk, Path directory, Path target, String suffix) throws IOException {
         List<String> names = contents(disk, directory);
@@ -107,7 +115,10 @@ public final class Directories {
         disk.syncDirectory(directory);
     }
 
-    /** Renames, unless the system refuses: it does so for a mount point, and between file systems. */
+    /**
+     * Renames a path, and returns false if the operating system refuses, as it does for a mount point or across file
+     * systems.
+     */
     public static boolean tryRename(Disk disk, Path from, Path to) throws IOException {
         try {
             disk.rename(from, to);

@@ -8,62 +8,70 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file operations that a log and its snapshots need, and nothing else; a path is only a name here. May be used by
- * several threads, each file by one at a time unless said otherwise.
+ * The file operations that the log and the snapshots need. A path is only a name to this interface, and need not exist
+ * in a real file system. Several threads may use a disk, but only one at a time may use each file, unless a method says
+ * otherwise.
  */
 public interface Disk {
     /** How a file is opened. */
     enum Mode {
-        /** An existing file, to be read. */
+        /** Opens an existing file for reading. */
         READ,
-        /** An existing file, to be read and written. */
+        /** Opens an existing file for reading and writing. */
         WRITE,
-        /** A file to be read and written that must not exist before. */
+        /** Creates a file for reading and writing, and fails if the file exists. */
         CREATE_NEW,
-        /** A file to be read and written, emptied if it exists. */
+        /** Creates a file for reading and writing, or empties an existing one. */
         CREATE_OR_TRUNCATE
     }
 
-    /** A file cannot be opened, because this process holds its lock, which closing a second one would drop. */
+    /**
+     * Thrown on an attempt to open a file that this process has locked. Closing the second handle would release the
+     * lock.
+     */
     final class LockedException extends IOException {
         private static final long serialVersionUID = 1L;
 
-        /** Names the file. */
+        /** Creates the exception for the locked file at {@code path}. */
         public LockedException(Path path) {
             super(path + " is locked by this process, and opening it again would drop the lock");
         }
     }
 
     /**
-     * What is known of a name.
+     * The attributes of a file or directory.
      *
-     * @param identity equal for two names of one file while both exist; null if the system does not tell
-     * @param modified rises with the time of the last write, in any unit; 0 if the system does not tell
+     * @param identity equal for two paths of the same file while both exist; null if the file system does not provide
+     *     it
+     * @param modified the time of the last write, in any unit; 0 if the file system does not provide it
      */
     record Attributes(Kind kind, long size, @Nullable Object identity, long modified) {
-        /** What a name leads to. */
+        /** The type of a directory entry. */
         public enum Kind {
             /** A regular file. */
             FILE,
             /** A directory. */
             DIRECTORY,
-            /** A symbolic link, a device or the like. */
+            /** Anything else, such as a symbolic link or a device. */
             OTHER
         }
 
-        /** Tells whether both are known to describe the same file. */
+        /** Tells whether these attributes and {@code other} are known to describe the same file. */
         public boolean isSameFile(Attributes other) {
             return identity != null && identity.equals(other.identity);
         }
     }
 
-    /** The names in a directory, sorted. */
+    /** Returns the sorted names of a directory's entries. */
     List<String> list(Path directory) throws IOException;
 
-    /** Tells whether there is a file or directory of that name. */
+    /** Tells whether a file or directory exists at the path. */
     boolean exists(Path path) throws IOException;
 
-    /** Describes a name, without following a symbolic link. By default only kind and size are known. */
+    /**
+     * Returns the attributes of a path, without following a symbolic link. The default provides only the kind and the
+     * size.
+     */
     default Attributes attributes(Path path) throws IOException {
         try {
             list(path);
@@ -76,18 +84,23 @@ public interface Disk {
     }
 
     /**
-     * Where a path leads once all symbolic links are followed; the path itself if nothing is there, and by default.
+     * Resolves all symbolic links in a path. A path that does not exist is returned unchanged, and by default so is
+     * every path.
      *
-     * @throws IOException if it is, or lies below, a link whose target is missing, such as on a volume that is not mounted
+     * @throws IOException if the path or one of its parents is a link whose target is missing, for example because a
+     *     volume is not mounted
      */
     default Path realPath(Path path) throws IOException {
         return path;
     }
 
-    /** Creates a directory and those above it, readable only by the owner. Not durable before {@link #syncDirectory}. */
+    /**
+     * Creates a directory and its missing parents, accessible only to the owner. They are not durable until
+     * {@link #syncDirectory} is called.
+     */
     void createDirectories(Path directory) throws IOException;
 
-    /** Creates a directory and those above it so that none of them is lost in a crash. */
+    /** Creates a directory and its missing parents, and syncs them so that they survive a crash. */
     default void createDurably(Path directory) throws IOException {
         Path parent = directory.toAbsolutePath().getParent();
         if (parent != null && !exists(parent)) {
@@ -95,27 +108,36 @@ public interface Disk {
         }
         createDirectories(directory);
         if (parent != null) {
-            // Also if the directory was there: its creator may have died before this.
+            // Sync even if the directory already existed: the process that created it may have died before syncing.
             syncDirectory(parent);
         }
     }
 
     /**
-     * Opens a file. A file that is created is not durable before its directory is synced.
+     * Opens a file. A newly created file is not durable until its directory is synced.
      *
-     * @throws LockedException if this process holds its lock
+     * @throws LockedException if this process holds the file's lock
      */
     DiskFile open(Path path, Mode mode) throws IOException;
 
-    /** Gives a file or directory another name, replacing a file of that name. Not durable before the directory is synced. */
+    /**
+     * Renames a file or directory, replacing any file at the new path. The rename is not durable until the directory is
+     * synced.
+     */
     void rename(Path from, Path to) throws IOException;
 
-    /** Gives a file a further name, a hard link. Not durable before the directory is synced. Fails by default. */
+    /**
+     * Creates a hard link to an existing file. The link is not durable until its directory is synced. The default
+     * always fails.
+     */
     default void link(Path existing, Path name) throws IOException {
         throw new FileSystemException(name.toString(), existing.toString(), "this disk has no hard links");
     }
 
-    /** Tells whether two directories are on one mount, which hard links between them need. True by default. */
+    /**
+     * Tells whether two directories are on the same mount, which is required for hard links between them. The default
+     * is true.
+     */
     default boolean isSameVolume(Path one, Path other) throws IOException {
         return true;
     }
@@ -127,10 +149,10 @@ public interface Disk {
     void syncDirectory(Path directory) throws IOException;
 
     /**
-     * The bytes that can still be written below a directory; {@link Long#MAX_VALUE} if the system does not tell, so that
-     * nobody takes its silence for a full disk.
+     * Returns the free space in bytes on a directory's file system. If the file system does not report it, the result
+     * is {@link Long#MAX_VALUE}, so that the disk is not mistaken for a full one.
      *
-     * @throws java.nio.file.NoSuchFileException if the directory is missing
+     * @throws java.nio.file.NoSuchFileException if the directory does not exist
      */
     long usableSpace(Path directory) throws IOException;
 }

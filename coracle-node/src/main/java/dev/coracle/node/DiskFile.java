@@ -8,43 +8,43 @@ import java.nio.file.Path;
 /** An open file. Positions and sizes are in bytes. */
 public interface DiskFile extends Closeable {
     /**
-     * Reads at {@code position} until the buffer is full or the file ends, leaving the file's own position alone. May be
-     * called by any thread.
+     * Reads from {@code position} until the buffer is full or the file ends. The read does not move any file position,
+     * so any thread may call it.
      *
-     * @return how many bytes were read, 0 at the end of the file
+     * @return the number of bytes read, which is 0 at the end of the file
      */
     int read(ByteBuffer target, long position) throws IOException;
 
-    /** Writes the whole buffer at {@code position}. Not durable before {@link #sync}. */
+    /** Writes the whole buffer at {@code position}. The data is not durable until {@link #sync} is called. */
     void write(ByteBuffer source, long position) throws IOException;
 
     /**
-     * Makes durable what was written: data and, where it grew, size (fdatasync).
+     * Makes the written data durable, and the file's size if it has grown (fdatasync).
      *
-     * <p>NB: after a failure the system may have dropped the pages, and a second call may succeed without them. Whoever
-     * gets an exception here must give the file up.
+     * <p>NB: after a failed sync, the operating system may have dropped the dirty pages, and a second sync may then
+     * succeed without writing them. A caller that gets an exception must stop using the file.
      */
     void sync() throws IOException;
 
-    /** Cuts the file to {@code size}, or extends it with zeros. */
+    /** Truncates the file to {@code size}, or extends it with zeros. */
     void truncate(long size) throws IOException;
 
-    /** The size of the file. */
+    /** Returns the size of the file. */
     long size() throws IOException;
 
     /**
-     * Takes the exclusive lock of the file, which is held until it is closed.
+     * Tries to lock the file exclusively. The lock is held until the file is closed.
      *
-     * <p>NB: closing <em>any</em> open file of the same name in this process drops the lock on Linux.
+     * <p>NB: on Linux, closing <em>any</em> handle of the same file in this process releases the lock.
      *
-     * @return false if another process, or another open file of this one, holds it
+     * @return false if another process, or another handle in this process, holds the lock
      */
     boolean tryLock() throws IOException;
 
     /**
-     * Tells whether a name leads to this file, and not to nothing or to another one: an open file can be written and synced
-     * after it was removed, and nobody will find it. True also if the system refuses to tell, for want of a permission or of
-     * a network: the file is not gone for that.
+     * Tells whether a path still refers to this file. An open file that was deleted or replaced can still be written
+     * and synced, but its data is lost at a restart. Returns true if the check itself fails, for example for lack of
+     * permission, since that does not show that the file is gone.
      */
     default boolean isAt(Path path) {
         return true;

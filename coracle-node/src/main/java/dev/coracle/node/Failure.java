@@ -3,60 +3,69 @@ package dev.coracle.node;
 import dev.coracle.raft.RawNode;
 
 /**
- * How a request ended that was not seen to be done.
+ * Describes why a request did not succeed, or why its outcome is unknown.
  *
- * @param kind what happened
- * @param leader who leads, for whoever wants to ask there; {@link RawNode#NONE} if that is not known
- * @param text what happened, for people
+ * @param kind the cause of the failure
+ * @param leader the id of the current leader, at which the caller may retry; {@link RawNode#NONE} if it is not known
+ * @param text a description for people
  */
 public record Failure(Kind kind, long leader, String text) {
-    /** What a caller may conclude. */
+    /** Whether a failed request may have taken effect, and whether it is worth retrying. */
     public enum Certainty {
-        /** It is not done, and trying the same again makes no sense. */
+        /** The request did not take effect, and retrying it will not help. */
         NOT_DONE,
-        /** It is certainly not done, and may be tried again. */
+        /** The request did not take effect, and may be retried. */
         RETRY,
-        /** It may be done already, may still be done, or may never be. */
+        /** The request may have taken effect, may do so later, or may never do so. */
         UNKNOWN
     }
 
-    /** What happened to a request. Later versions may add kinds; the {@link Certainty} of each stays one of three. */
+    /**
+     * The cause of a request's failure. Later versions may add kinds, but each kind has one of the three values of
+     * {@link Certainty}.
+     */
     public enum Kind {
-        /** Another node leads. */
+        /** The request needs the leader, and this node is not the leader. */
         NOT_LEADER(Certainty.RETRY),
-        /** Until the deadline there was no leader to be asked. */
+        /** No leader was known before the request's deadline. */
         NO_LEADER(Certainty.RETRY),
-        /** Too much is waiting already. */
+        /** Too many requests are waiting, or the request was not served before its deadline. */
         OVERLOADED(Certainty.RETRY),
         /** The disk has no room for more proposals. */
         NO_SPACE(Certainty.RETRY),
-        /** The data is larger than a proposal may be. */
+        /** The proposal is larger than the configured maximum. */
         TOO_LARGE(Certainty.NOT_DONE),
-        /** The leader is handing leadership over. */
+        /** The leader is transferring leadership to another node. */
         TRANSFERRING(Certainty.RETRY),
-        /** Another configuration change must be done first. */
+        /** Another configuration change must complete first. */
         CHANGE_PENDING(Certainty.RETRY),
-        /** The configuration change does not fit the configuration, or is of a form that the transport's peers ignore. */
+        /**
+         * The configuration change is invalid for the current configuration, or has a format that some members would
+         * ignore.
+         */
         REFUSED_CONFIG(Certainty.NOT_DONE),
-        /** Leadership was not handed over. */
+        /** The leadership transfer did not succeed. */
         REFUSED_TRANSFER(Certainty.RETRY),
         /** The snapshot could not be taken. */
         SNAPSHOT_FAILED(Certainty.RETRY),
-        /** Another leader's entry took the place in the log. */
+        /** Another leader's entry was committed at the index of the proposal's entry. */
         LOST(Certainty.RETRY),
-        /** Leadership was lost, or the node stopped, before the entry's fate was known. */
+        /** The node lost leadership or stopped before it learned whether the request's entry was committed. */
         UNKNOWN(Certainty.UNKNOWN),
-        /** The deadline passed while the entry was on its way. */
+        /** The deadline passed after the request's entry was added to the log, and before the entry was applied. */
         TIMED_OUT(Certainty.UNKNOWN),
-        /** The node has stopped, and the request was not proposed before. */
+        /** The node stopped before it proposed the request. */
         STOPPED(Certainty.RETRY),
-        /** The client's session is not known any more, and this was the first try. */
+        /** The client's session has expired, and this was the first attempt of the request. */
         SESSION_EXPIRED(Certainty.NOT_DONE),
-        /** The client's session, or this number of it, is not known any more; earlier tries may have done it. */
+        /**
+         * The cluster has forgotten the client's session or this sequence number. An earlier attempt of the request may
+         * have taken effect.
+         */
         SESSION_IN_DOUBT(Certainty.UNKNOWN),
-        /** It was done, exactly once, by an earlier try, and what came of it is not known any more. */
+        /** An earlier attempt of the request took effect exactly once, but its result is no longer stored. */
         RESULT_GONE(Certainty.UNKNOWN),
-        /** The state machine, or a check before it, refused the command: nothing has changed. */
+        /** The state machine or a command check refused the command. The state is unchanged. */
         COMMAND_REFUSED(Certainty.NOT_DONE);
 
         private final Certainty certainty;
@@ -65,13 +74,13 @@ public record Failure(Kind kind, long leader, String text) {
             this.certainty = certainty;
         }
 
-        /** What a caller may conclude. */
+        /** Returns whether a request that fails with this kind may have taken effect, and may be retried. */
         public Certainty certainty() {
             return certainty;
         }
     }
 
-    /** What a caller may conclude. */
+    /** Returns whether the request may have taken effect, and may be retried. */
     public Certainty certainty() {
         return kind.certainty();
     }

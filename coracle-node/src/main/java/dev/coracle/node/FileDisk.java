@@ -29,27 +29,27 @@ import java.util.WeakHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The real disk, through {@link FileChannel}. What it creates belongs to the owner alone: directories are 0700, files
- * 0600.
+ * The real file system, accessed through {@link FileChannel}. New directories have the mode 0700, and new files 0600.
  *
- * <p>NB: a channel closes, for everyone, when an interrupted thread uses it ({@link ClosedByInterruptException}), and
- * foreign code may leave a thread interrupted. So an interrupt is put aside while a file is used, and given back. One
- * that comes in the middle still closes the file: threads that come here must not be cancelled by interrupts.
+ * <p>NB: when an interrupted thread uses a channel, the channel closes for all threads
+ * ({@link ClosedByInterruptException}), and application code may leave a thread interrupted. Each operation therefore
+ * clears the interrupt flag, and restores it afterwards. An interrupt during an operation still closes the file, so
+ * threads that use this class must not be cancelled by interrupts.
  *
- * <p>A file's lock belongs, on POSIX systems, to the process: it is gone as soon as <em>any</em> open file of the same
- * inode is closed. Therefore a locked file cannot be opened a second time in this process, and a file that is open
- * twice cannot be locked; both are noticed whatever names the file goes by.
+ * <p>On POSIX systems a file lock belongs to the process, and is released when <em>any</em> handle of the same inode is
+ * closed. This class therefore refuses to open a locked file again, and to lock a file that is open twice. Both checks
+ * compare inodes, so they work across different paths to one file.
  */
 public final class FileDisk implements Disk {
     /**
-     * The files that are open in this process. Guarded by itself. NB: an interrupt or the garbage collector may close a
-     * file, too, and its inode can be that of another one then.
+     * The files that are open in this process; the set is its own lock. NB: an interrupt or the garbage collector may
+     * also close a file, after which its inode number may be reused for another file.
      */
     private static final Set<OpenFile> OPEN_FILES = Collections.newSetFromMap(new WeakHashMap<>());
 
     private static final String NO_FILE = ".coracle-no-such-file";
 
-    /** A disk whose paths are those of the default file system. */
+    /** Creates a disk that accesses the default file system. */
     public FileDisk() {}
 
     @Override
@@ -59,7 +59,10 @@ public final class FileDisk implements Disk {
         }
     }
 
-    /** The sorted names of children. What fails while they are read is unchecked in the JDK, and an error like any other. */
+    /**
+     * Returns the sorted names of a directory's entries. The JDK's unchecked exception for an I/O error during the
+     * iteration is unwrapped.
+     */
     static List<String> names(DirectoryStream<Path> children) throws IOException {
         List<String> names = new ArrayList<>();
         try {
@@ -113,7 +116,7 @@ public final class FileDisk implements Disk {
 
     @Override
     public void createDirectories(Path directory) throws IOException {
-        // Older JDKs refuse a link to a directory here (JDK-8294193).
+        // Resolve links first: older JDKs fail here if the path is a link to a directory (JDK-8294193).
         Files.createDirectories(realPath(directory), ownerOnly(directory, "rwx------"));
     }
 
@@ -150,12 +153,13 @@ public final class FileDisk implements Disk {
     @Override
     public boolean isSameVolume(Path one, Path other) throws IOException {
         try {
-            // Two mounts of one file system have the same device. Linux compares mounts before it looks for the file.
+            // Device numbers cannot tell two mounts of one file system apart. So rename a file that does not exist:
+            // Linux reports different mounts before it looks for the file.
             rename(one.resolve(NO_FILE), other.resolve(NO_FILE));
         } catch (AtomicMoveNotSupportedException e) {
             return false;
         } catch (NoSuchFileException e) {
-            // Other systems look for the file first.
+            // Either the mount is the same, or this system looks for the file first. Compare the devices below.
         }
         return !one.getFileSystem().supportedFileAttributeViews().contains("unix")
                 || Files.getAttribute(one, "unix:dev").equals(Files.getAttribute(other, "unix:dev"));
@@ -178,11 +182,12 @@ public final class FileDisk implements Disk {
 
     @Override
     public long usableSpace(Path directory) throws IOException {
-        // NB: not Files.getFileStore, which reads the list of all mounts at each call and needs the directory's in it.
+        // NB: Files.getFileStore is avoided. It reads the whole mount table on every call, and fails if the directory's
+        // mount is not listed there.
         File file = directory.toFile();
         long usable = file.getUsableSpace();
         if (usable == 0 && file.getTotalSpace() == 0) {
-            // That is no full disk: the call failed, or the file system counts nothing.
+            // A total size of 0 does not mean a full disk: either the call failed, or the file system reports no sizes.
             if (Files.notExists(directory)) {
                 throw new NoSuchFileException(directory.toString());
             }
@@ -218,13 +223,15 @@ public final class FileDisk implements Disk {
                 : new FileAttribute<?>[0];
     }
 
-    /** What stays the same when a file is renamed. */
+    /**
+     * Returns an identity of the file that survives a rename, or its real path if the file system has no such identity.
+     */
     private static Object inode(Path path) throws IOException {
         Object key = Files.readAttributes(path, BasicFileAttributes.class).fileKey();
         return key == null ? path.toRealPath() : key;
     }
 
-    /** The open files of an inode. To be called with {@link #OPEN_FILES} held. */
+    /** Returns the open handles of an inode. The caller must hold the lock of {@link #OPEN_FILES}. */
     private static List<OpenFile> openFiles(Object inode) {
         return OPEN_FILES.stream()
                 .filter(file -> file.channel.isOpen() && file.inode.equals(inode))
@@ -236,14 +243,14 @@ public final class FileDisk implements Disk {
         private final Object inode;
         private boolean locked;
 
-        /** To be called with {@link #OPEN_FILES} held. */
+        /** Registers the open file. The caller must hold the lock of {@link #OPEN_FILES}. */
         OpenFile(FileChannel channel, Object inode) {
             this.channel = channel;
             this.inode = inode;
             OPEN_FILES.add(this);
         }
 
-        /** The exception has no message of its own. */
+        /** Wraps the JDK's exception, which has no message, in one that explains why the file is closed. */
         private static IOException closed(ClosedByInterruptException cause) {
             return new IOException("the thread was interrupted while it used the file, which closes the file", cause);
         }
@@ -298,7 +305,7 @@ public final class FileDisk implements Disk {
         @Override
         public void truncate(long size) throws IOException {
             if (size > size()) {
-                // The channel cannot extend a file, but a byte behind the end does.
+                // FileChannel.truncate cannot extend a file, so write a zero as the new last byte.
                 write(ByteBuffer.allocate(1), size - 1);
                 return;
             }
@@ -341,7 +348,7 @@ public final class FileDisk implements Disk {
                     locked = channel.tryLock() != null;
                     return locked;
                 } catch (OverlappingFileLockException e) {
-                    // Somebody else in this process locked it without us.
+                    // Other code in this process has locked the file without using this class.
                     return false;
                 }
             }

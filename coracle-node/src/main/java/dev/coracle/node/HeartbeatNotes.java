@@ -3,15 +3,16 @@ package dev.coracle.node;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What travels with heartbeats and their answers beside the core's messages, for whoever uses the node: a few bytes that
- * the core knows nothing of. Notes may get lost, be late, overtake each other and come twice. All methods are called on the
- * loop, and must be quick; what they throw stops the node.
+ * Lets the user of a node attach a few bytes, called a note, to heartbeats and their replies. The Raft core never sees
+ * the notes. They may be lost, delayed, reordered or duplicated.
+ *
+ * <p>All methods are called on the node's loop and must return quickly. An exception from them stops the node.
  */
 public interface HeartbeatNotes {
-    /** The longest note. */
+    /** The maximum size of a note in bytes. */
     int MOST_BYTES = 1024;
 
-    /** No notes. */
+    /** An implementation that sends no notes and ignores received ones. */
     HeartbeatNotes NONE = new HeartbeatNotes() {
         @Override
         public byte @Nullable [] forFollower(long follower) {
@@ -27,18 +28,18 @@ public interface HeartbeatNotes {
         public void received(long from, byte[] note) {}
     };
 
-    /** What goes with a heartbeat, now that this node leads; null for nothing. */
+    /** Returns the note that this leader sends with a heartbeat to a follower, or null for none. */
     byte @Nullable [] forFollower(long follower);
 
-    /** What goes with the answer to a leader's heartbeat; null for nothing. */
+    /** Returns the note that this follower sends with its reply to a leader's heartbeat, or null for none. */
     byte @Nullable [] forLeader(long leader);
 
-    /** A note came. */
+    /** Called when a note arrives from another node. */
     void received(long from, byte[] note);
 
     /**
-     * The highest index that the received notes show to be committed; 0 by default. A follower that awaits a snapshot learns
-     * only from this that it is behind, and so not ready.
+     * Returns the highest index that the received notes show to be committed; the default is 0. A follower that waits
+     * for a snapshot has no other way to learn that it is behind, and therefore not ready.
      */
     default long knownCommit() {
         return 0;

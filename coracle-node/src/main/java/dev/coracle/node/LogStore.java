@@ -8,110 +8,118 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The durable log: batches of appends, one sync for all of them. Used by one thread, the storage writer's, after the
- * opening; {@link #housekeeping} is an agent of its own. What is appended replaces everything at and after its first
- * index.
+ * The durable Raft log. Several appends can share one sync. Appended entries replace all existing entries from their
+ * first index on. After recovery, only the storage writer's thread calls the store, unless a method says otherwise;
+ * {@link #housekeeping} runs as a separate agent.
  *
- * <p>Invariant: nothing that was synced is ever lost or changed by a crash; of what was appended since, any prefix of the
- * order of calls may survive.
+ * <p>Invariant: a crash never loses or changes data that was synced. Of the appends since the last sync, any prefix may
+ * survive.
  */
 public interface LogStore extends AutoCloseable {
     /**
-     * What was found when the log was opened.
+     * The contents of a group's log when the store was opened.
      *
-     * @param hardState the last one stored, or empty
-     * @param snapshot the newest snapshot record that is committed and whose snapshot is there, or empty
-     * @param terms the snapshot's id, then that of the first entry of each term behind it
-     * @param lastIndex the index of the last entry, or of the snapshot
+     * @param hardState the last stored hard state, or the empty one
+     * @param snapshot the newest recorded snapshot that is committed and whose data exists, or the empty one
+     * @param terms the snapshot's id, followed by the id of the first entry of each later term
+     * @param lastIndex the index of the last entry, or the snapshot's index if no entry follows it
      */
     record Recovered(HardState hardState, SnapshotMetadata snapshot, List<EntryId> terms, long lastIndex) {}
 
-    /** What was found for a group. Called once a group, before its first append; the store forgets it then. */
+    /**
+     * Returns the contents of a group's log as found at opening. Called once for each group, before its first append,
+     * so the store need not keep the result.
+     */
     Recovered recover(long group);
 
     /**
-     * The terms of the whole recovered log, including the entries up to the snapshot that can still be {@linkplain #read
-     * read}: the id of the entry before the first readable one, then that of the first entry of each later term. A leader
-     * sends those entries to a member that lacks little, in place of the snapshot. They must lead to the snapshot without a
-     * gap, so nothing that a received snapshot has replaced is among them.
+     * Returns the terms of the whole recovered log, including entries that the snapshot covers but that can still be
+     * {@linkplain #read read}. The list starts with the id of the entry before the first readable one, followed by the
+     * id of the first entry of each later term.
+     *
+     * <p>A leader sends these entries, instead of the snapshot, to a member that is only slightly behind. They must
+     * reach the snapshot without a gap, so they exclude entries that a received snapshot has replaced.
      *
      * <p>Called after {@link #recover}, before the group's first append.
      *
-     * @return empty by default, which offers no entries before the snapshot
+     * @return by default an empty list, which offers no entries before the snapshot
      */
     default List<EntryId> retainedTerms(long group) {
         return List.of();
     }
 
     /**
-     * Reads entries of [low, high) that were synced: as many as fit into {@code maxSize} bytes by
-     * {@link Entry#encodedSize}, but at least one; none if they are released or replaced meanwhile. Any thread may call,
-     * also while another one appends.
+     * Reads synced entries from the range [low, high). Returns as many as fit into {@code maxSize} bytes by
+     * {@link Entry#encodedSize}, but at least one. Returns none if the entries have been released or replaced. Any
+     * thread may call this, even during an append.
      *
-     * @throws StorageException if the disk fails, or what it has is damaged
+     * @throws StorageException if the disk fails or the stored data is damaged
      */
     List<Entry> read(long group, long low, long high, long maxSize) throws StorageException;
 
     /**
-     * The lowest index, not below {@code low}, from which on the entries up to {@code high} take about {@code bytes} on
-     * the disk. Any thread may call.
+     * Returns the lowest index, at least {@code low}, such that the entries from that index up to {@code high} fit into
+     * about {@code bytes} bytes on disk. Any thread may call this.
      */
     long lowestWithin(long group, long low, long high, long bytes);
 
     /**
-     * Makes sure, before anything of a write is appended, that the disk will not run full in the middle of it. A write that
-     * fails is final; one that waits is not.
+     * Ensures that the disk has room for a whole write before any part of it is appended. A write that fails halfway
+     * stops the node, whereas a write that waits for room can still succeed.
      *
-     * @param bytes what the write takes at most, with the records around it
-     * @return false if there is no room now: nothing may be appended, and the writer asks again later
+     * @param bytes an upper bound for the size of the write, including record headers
+     * @return false if there is no room now; the caller must then append nothing, and ask again later
      */
     default boolean makeRoom(long group, long bytes) throws StorageException {
         return true;
     }
 
     /**
-     * Appends entries, then the hard state unless empty. Returns as soon as they are on their way; durable after
-     * {@link #sync}.
+     * Appends the entries, and then the hard state unless it is empty. They are not durable until {@link #sync} is
+     * called.
      *
-     * @throws IllegalArgumentException if an entry is longer than {@link #maxEntryBytes}; nothing is written
+     * @throws IllegalArgumentException if an entry is longer than {@link #maxEntryBytes}; nothing is written in that
+     *     case
      */
     void append(long group, HardState hardState, List<Entry> entries) throws StorageException;
 
     /**
-     * Appends the record of a snapshot whose file is durable already. Durable after {@link #sync}.
+     * Appends the record of a snapshot whose data is already durable. The record is not durable until {@link #sync} is
+     * called.
      *
-     * <p>NB: a snapshot that the log does not hold the last entry of, by index and term, is a leader's and replaces the
-     * log. When it is the one that is recovered, the entries that were appended before its record must not come back,
-     * whatever their index: they belong to another history. When it is not, because a crash came before the hard state
-     * that commits it, they must.
+     * <p>NB: if the log has no entry with the snapshot's index and term, the snapshot comes from a leader and replaces
+     * the log. If recovery later starts from this snapshot, it must discard all entries appended before the record,
+     * whatever their index, because they belong to another history. If a crash lost the hard state that commits the
+     * snapshot, recovery must keep those entries instead.
      */
     void appendSnapshot(long group, SnapshotMetadata snapshot) throws StorageException;
 
     /**
-     * Makes everything durable that was appended; but hard states at the end in which only the commit is new may wait
-     * for the next sync, unless they commit a snapshot that was not committed before. The commit is only a head start
-     * (Figure 2 counts it as volatile), while a received snapshot counts from the state on that commits it.
+     * Makes all appended data durable, with one exception. Trailing hard states that only raise the commit index may
+     * wait for the next sync, because Raft treats the commit index as volatile (Figure 2). A hard state that commits a
+     * snapshot for the first time must not wait, because a received snapshot is valid only once it is committed.
      */
     void sync() throws StorageException;
 
     /**
-     * Makes everything durable that was appended, as {@link #sync}, and also the commit of the last hard states. The node
-     * asks for that before a new configuration goes into force. Whoever lets a commit wait in {@link #sync} writes it here.
+     * Makes all appended data durable, including the latest commit index, which {@link #sync} may leave out. The node
+     * calls this before a new configuration takes effect. A store whose {@code sync} delays the commit index must
+     * override this method.
      */
     default void syncCommit() throws StorageException {
         sync();
     }
 
     /**
-     * The most bytes of data and context that an entry may have. What is longer is refused by {@link #append}, which
-     * stops a node, so a node takes no longer proposals.
+     * Returns the maximum size of an entry's data and context together. {@link #append} refuses a larger entry, which
+     * would stop the node, so the node accepts no larger proposals.
      */
     int maxEntryBytes();
 
     /**
-     * Checks the length of an entry for {@link #append}.
+     * Checks the size of an entry, for implementations of {@link #append}.
      *
-     * @throws IllegalArgumentException if it has more than {@code maxBytes} bytes of data and context
+     * @throws IllegalArgumentException if the entry has more than {@code maxBytes} bytes of data and context
      */
     static void requireLength(Entry entry, int maxBytes) {
         byte @Nullable [] context = entry.context();
@@ -122,35 +130,39 @@ public interface LogStore extends AutoCloseable {
         }
     }
 
-    /** Allows everything up to {@code index}, which a durable snapshot record covers, to be purged. */
+    /** Allows the store to delete the entries up to {@code index}. A durable snapshot record must cover them. */
     void release(long group, long index) throws StorageException;
 
     /**
-     * Tells whether there is room for more proposals: the next segment is prepared and free space is above the
-     * watermark. May be called by any thread.
+     * Tells whether there is room for more proposals: the next segment file is prepared, and the free disk space is
+     * above the configured minimum. Any thread may call this.
      */
     boolean hasSpace();
 
     /**
-     * About how many more bytes the log may take before {@link #hasSpace} turns false; not positive if it is false. A leader
-     * limits by this what it keeps for members that are behind. May be called by any thread, and must not block.
+     * Returns about how many bytes the log can grow before {@link #hasSpace} becomes false, or at most 0 if it is false
+     * already. A leader uses this to limit the entries that it keeps for lagging members. Any thread may call this, and
+     * it must not block.
      */
     default long spareBytes() {
         return hasSpace() ? usableBytes() : 0;
     }
 
     /**
-     * The last measured {@linkplain Disk#usableSpace free space} on the log's disk, for monitoring; {@link Long#MAX_VALUE} if
-     * it is unknown. May be called by any thread, and must not block.
+     * Returns the last measured {@linkplain Disk#usableSpace free space} on the log's disk, for monitoring, or
+     * {@link Long#MAX_VALUE} if it is unknown. Any thread may call this, and it must not block.
      */
     default long usableBytes() {
         return Long.MAX_VALUE;
     }
 
-    /** The number of syncs so far. May be called by any thread. */
+    /** Returns the number of syncs since the store was opened. Any thread may call this. */
     long syncs();
 
-    /** Prepares the next segment and purges old ones. */
+    /**
+     * Returns the agent that does the store's background work, such as preparing the next segment file and deleting old
+     * ones.
+     */
     Agent housekeeping();
 
     @Override

@@ -15,27 +15,29 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A log in memory, of any number of groups: for tests, and for clusters that may forget everything. <b>Nothing of it
- * survives the process</b>: what is acknowledged is in the memory of a majority and nowhere else, so a member that
- * restarts has lost its votes and acknowledgements, and must come back as a new one, under a new id or a new incarnation.
+ * An in-memory log for any number of groups, for tests and for clusters that may lose all their data. <b>Nothing
+ * survives the process</b>: acknowledged entries exist only in the memory of a majority. A restarted member has lost
+ * its votes and acknowledgements, so it must join again with a new id or a new incarnation.
  *
- * <p>What {@link #append} is given counts at once, and {@link #sync} has nothing to do. A second node may be started over
- * the same object after the first one ended: {@link #recover} tells it what is there.
+ * <p>{@link #append} takes effect at once, and {@link #sync} does nothing. After a node has stopped, a second node may
+ * be started on the same store, and {@link #recover} gives it the stored state.
  *
- * <p>It holds the entries that are not released, which it shares with the node's cache, and says how many bytes that is
- * ({@link #bytes}). It is full, and refuses more as a full disk does, at a limit that must be well above what a node keeps:
- * the entries since its last snapshot, and those that it keeps before it, each {@link NodeConfig#snapshotBytes} at most.
+ * <p>The store holds all entries that have not been released, and {@link #bytes} reports their size. At its size limit
+ * it refuses more entries, like a full disk. The limit must be well above what a node keeps: the entries since its last
+ * snapshot and some entries before that snapshot, each up to {@link NodeConfig.Builder#snapshotBytes}.
  */
 public final class MemoryLogStore implements LogStore {
-    /** What is free in the end for what was proposed already. */
+    /** The store keeps one part in this many of its capacity in reserve, for proposals that were already accepted. */
     private static final int RESERVE_DIVISOR = 4;
 
     private static final int MAX_ENTRY_BYTES = 16 << 20;
 
-    /** What an entry takes in memory beside its bytes, about. */
+    /** The approximate memory that an entry needs in addition to its encoded size. */
     private static final int ENTRY_OVERHEAD_BYTES = 64;
 
-    /** Entries behind a base: the beginning, a released entry, or a snapshot that was received. */
+    /**
+     * The entries that follow a base, which is the start of the log, the last released entry, or a received snapshot.
+     */
     private static final class History {
         private final TermIndex terms;
         private final MemoryStorage entries = new MemoryStorage();
@@ -56,7 +58,7 @@ public final class MemoryLogStore implements LogStore {
             }
         }
 
-        /** What the entries from an index on take. */
+        /** Returns the memory size of the entries from {@code index} on. */
         long bytesFrom(long index) {
             long bytes = 0;
             for (Entry entry : read(Math.max(index, entries.firstIndex()), Long.MAX_VALUE, Long.MAX_VALUE)) {
@@ -71,7 +73,9 @@ public final class MemoryLogStore implements LogStore {
         private final TreeMap<Long, SnapshotMetadata> snapshots = new TreeMap<>();
         private History history = new History(SnapshotMetadata.EMPTY);
 
-        /** What a received snapshot replaces as soon as it is committed, or null. */
+        /**
+         * The previous entries, while the received snapshot that replaces them is not yet committed; otherwise null.
+         */
         private @Nullable History replaced;
     }
 
@@ -81,10 +85,10 @@ public final class MemoryLogStore implements LogStore {
     private final AtomicLong bytes = new AtomicLong();
 
     /**
-     * Empty logs.
+     * Creates an empty store.
      *
-     * @param snapshots the snapshots that they speak of
-     * @param maxBytes how many bytes of entries they may hold together
+     * @param snapshots the store of the snapshots to which the log's snapshot records refer
+     * @param maxBytes the maximum size of the entries of all groups together
      */
     public MemoryLogStore(MemorySnapshotStore snapshots, long maxBytes) {
         if (maxBytes < RESERVE_DIVISOR) {
@@ -94,7 +98,7 @@ public final class MemoryLogStore implements LogStore {
         this.maxBytes = maxBytes;
     }
 
-    /** How many bytes of entries it holds, about. Any thread may call. */
+    /** Returns the approximate size in bytes of the stored entries. Any thread may call this. */
     public long bytes() {
         return bytes.get();
     }
@@ -206,7 +210,7 @@ public final class MemoryLogStore implements LogStore {
         }
     }
 
-    /** Goes back to the log before a received snapshot that was not committed. */
+    /** Restores the entries that a received snapshot replaced, if that snapshot was never committed. */
     private void undoUncommittedSnapshot(Log log) {
         if (log.replaced != null) {
             bytes.addAndGet(-log.history.bytesFrom(0));
@@ -215,11 +219,11 @@ public final class MemoryLogStore implements LogStore {
         }
     }
 
-    /** {@inheritDoc} Everything counts already. */
+    /** Does nothing, because appends to this store take effect at once. */
     @Override
     public void sync() {}
 
-    /** {@inheritDoc} 16 MiB, or a quarter of what the store may hold if that is less. */
+    /** Returns 16 MiB, or a quarter of the store's capacity if that is less. */
     @Override
     public int maxEntryBytes() {
         return (int) Math.min(MAX_ENTRY_BYTES, maxBytes / RESERVE_DIVISOR);
@@ -243,7 +247,7 @@ public final class MemoryLogStore implements LogStore {
         log.snapshots.headMap(index, false).clear();
     }
 
-    /** {@inheritDoc} That is while three quarters of what the store may hold are not used up. */
+    /** Tells whether less than three quarters of the store's capacity is in use. */
     @Override
     public boolean hasSpace() {
         return spareBytes() > 0;
@@ -254,7 +258,7 @@ public final class MemoryLogStore implements LogStore {
         return maxBytes - maxBytes / RESERVE_DIVISOR - bytes.get();
     }
 
-    /** {@inheritDoc} There are none. */
+    /** Returns 0, because this store never syncs. */
     @Override
     public long syncs() {
         return 0;
@@ -265,7 +269,7 @@ public final class MemoryLogStore implements LogStore {
         return Agent.idle("housekeeping");
     }
 
-    /** Does nothing: what the store holds goes with the object. */
+    /** Does nothing. The entries stay available until the store is garbage collected. */
     @Override
     public void close() {}
 }

@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.concurrent.ConcurrentSkipListMap;
 
 /**
- * Snapshots in memory, of any number of groups: gone with the object. It holds each committed snapshot once, until it is
- * purged and nobody reads it any more; a state machine that fits into memory has snapshots that do, several times.
+ * In-memory snapshots for any number of groups. They are lost with this object. Each committed snapshot stays in memory
+ * until it is purged and no longer being read, so the heap must have room for several copies of the state.
  */
 public final class MemorySnapshotStore implements SnapshotStore {
     private static final int CHUNK_BYTES = 64 << 10;
@@ -29,10 +29,10 @@ public final class MemorySnapshotStore implements SnapshotStore {
                     .thenComparingLong((Key key) -> key.id().term())
                     .thenComparingLong(key -> key.id().index()));
 
-    /** A store without snapshots. */
+    /** Creates an empty store. */
     public MemorySnapshotStore() {}
 
-    /** Tells whether a snapshot is there. */
+    /** Tells whether the store has a group's snapshot with this id. */
     public boolean has(long group, EntryId id) {
         return stored.containsKey(new Key(group, id));
     }
@@ -111,7 +111,7 @@ public final class MemorySnapshotStore implements SnapshotStore {
         stored.remove(new Key(group, id));
     }
 
-    /** What is written, in pieces that are never copied. */
+    /** Collects the written bytes in fixed-size chunks, so that growing never copies them. */
     private static final class Chunks extends OutputStream {
         private final List<byte[]> full = new ArrayList<>();
         private byte[] last = new byte[CHUNK_BYTES];

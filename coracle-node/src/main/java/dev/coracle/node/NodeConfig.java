@@ -10,9 +10,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a node behaves. Built by {@link #builder}, which checks every value; immutable.
+ * The immutable configuration of a node. Create it with {@link #builder}, which validates the values.
  *
- * <p>Sizes are in bytes, times in nanoseconds or ticks, as the names say.
+ * <p>Sizes are in bytes. Times are in nanoseconds or ticks, as their names say.
  */
 public final class NodeConfig implements Cloneable {
     // NB: nothing clones a NodeConfig. It implements Cloneable because released versions do.
@@ -22,32 +22,32 @@ public final class NodeConfig implements Cloneable {
         this.settings = settings;
     }
 
-    /** A builder with the defaults. Only the id has none. */
+    /** Returns a builder with the default values. Only the id has no default. */
     public static Builder builder() {
         return new Builder();
     }
 
-    /** The node's id, unsigned. */
+    /** Returns the node's id, an unsigned number. */
     public long id() {
         return settings.id;
     }
 
-    /** The group that the node is a member of. */
+    /** Returns the id of the Raft group to which the node belongs. */
     public long group() {
         return settings.group;
     }
 
-    /** The length of a tick. */
+    /** Returns the length of a tick in nanoseconds. */
     public long tickNanos() {
         return settings.tickNanos;
     }
 
-    /** The number of ticks in an election timeout. */
+    /** Returns the number of ticks in an election timeout. */
     public int electionTicks() {
         return settings.electionTicks;
     }
 
-    /** Collects the values. Each method's text says the rule that {@link #build} checks. */
+    /** Builds a {@link NodeConfig}. Each setter documents its valid range, which {@link #build} checks. */
     public static final class Builder {
         private final NodeSettings settings = new NodeSettings();
         private boolean catchUpEntriesGiven;
@@ -55,51 +55,64 @@ public final class NodeConfig implements Cloneable {
 
         private Builder() {}
 
-        /** The group that the node is a member of; names it in the log, the snapshots and messages. Default 0. */
+        /**
+         * Sets the id of the node's Raft group, which identifies the group in the log, in snapshots and in messages.
+         * The default is 0.
+         */
         public Builder group(long value) {
             settings.group = value;
             return this;
         }
 
-        /** The node's id, unsigned: neither 0 nor one of the core's thread ids. */
+        /**
+         * Sets the node's id, an unsigned number. It must not be 0, {@link RawNode#APPEND_THREAD} or
+         * {@link RawNode#APPLY_THREAD}.
+         */
         public Builder id(long value) {
             settings.id = value;
             return this;
         }
 
-        /** The length of a tick, the unit of elections and heartbeats. Greater than 0, default 100 ms. */
+        /**
+         * Sets the length of a tick, the time unit of elections and heartbeats. It must be positive; the default is 100
+         * ms.
+         */
         public Builder tickNanos(long value) {
             settings.tickNanos = value;
             return this;
         }
 
-        /** How many ticks a follower waits for its leader. More than {@link #heartbeatTicks}, default 10. */
+        /**
+         * Sets the election timeout: how many ticks a follower waits for a message from its leader. It must be greater
+         * than {@link #heartbeatTicks}; the default is 10.
+         */
         public Builder electionTicks(int value) {
             settings.electionTicks = value;
             return this;
         }
 
-        /** How many ticks lie between two heartbeats. Greater than 0, default 1. */
+        /** Sets the number of ticks between two heartbeats. It must be positive; the default is 1. */
         public Builder heartbeatTicks(int value) {
             settings.heartbeatTicks = value;
             return this;
         }
 
-        /** Whether the node asks for pre-votes before an election (thesis §9.6). Default true. */
+        /** Sets whether the node asks for pre-votes before it starts an election (thesis §9.6). The default is true. */
         public Builder preVote(boolean value) {
             settings.preVote = value;
             return this;
         }
 
-        /** Whether a leader that does not hear from a quorum steps down. Default true. */
+        /** Sets whether a leader steps down when it does not hear from a quorum. The default is true. */
         public Builder checkQuorum(boolean value) {
             settings.checkQuorum = value;
             return this;
         }
 
         /**
-         * Whether messages about votes carry the commit index, as raft-rs's do, so that members learn without a leader
-         * that a configuration change is committed. Peers without this option ignore it. Default false.
+         * Sets whether vote messages carry the commit index, as they do in raft-rs. Members can then learn that a
+         * configuration change is committed even while there is no leader. Peers without this option ignore the index.
+         * The default is false.
          */
         public Builder shareCommit(boolean value) {
             settings.shareCommit = value;
@@ -107,49 +120,60 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
-         * Whether followers elect another leader at once when the transport reports that theirs {@linkplain
-         * Transport.Inbound#connectionRefused refuses connections}. It needs pre-vote and check-quorum, and has no effect
-         * while {@link RaftNode#leaseRead} is in use. The leader adds a byte to the context of its heartbeats, which peers
-         * without this option return unread. Default false.
+         * Sets whether followers start an election at once when the transport reports that their leader
+         * {@linkplain Transport.Inbound#connectionRefused refuses connections}. This needs {@link #preVote} and
+         * {@link #checkQuorum}, and has no effect while {@link RaftNode#leaseRead} is in use. The leader adds one byte
+         * to the context of its heartbeats, which peers without this option return unread. The default is false.
          */
         public Builder fastFailover(boolean value) {
             settings.fastFailover = value;
             return this;
         }
 
-        /** Whether a leader that is removed or made a learner steps down. Default true. */
+        /** Sets whether a leader steps down when it is removed or demoted to a learner. The default is true. */
         public Builder stepDownOnRemoval(boolean value) {
             settings.stepDownOnRemoval = value;
             return this;
         }
 
-        /** How many bytes of entries a message carries at most; one entry always goes. Greater than 0, default 1 MiB. */
+        /**
+         * Sets the maximum size of the entries in one message. A larger entry is sent alone. The size must be positive;
+         * the default is 1 MiB.
+         */
         public Builder maxSizePerMessage(long value) {
             settings.maxSizePerMessage = value;
             return this;
         }
 
-        /** How many appends may be on their way to a follower. Greater than 0, default 256. */
+        /**
+         * Sets the maximum number of unacknowledged appends for each follower. It must be positive; the default is 256.
+         */
         public Builder maxInflightMessages(int value) {
             settings.maxInflightMessages = value;
             return this;
         }
 
-        /** How many bytes may be on their way to a follower. At least {@link #maxSizePerMessage}, default 64 MiB. */
+        /**
+         * Sets the maximum size of the unacknowledged entries for each follower. It must be at least
+         * {@link #maxSizePerMessage}; the default is 64 MiB.
+         */
         public Builder maxInflightBytes(long value) {
             settings.maxInflightBytes = value;
             return this;
         }
 
-        /** How many bytes of committed entries may wait for the state machine. Greater than 0, default 4 MiB. */
+        /**
+         * Sets the maximum size of the committed entries that are queued for the state machine. It must be positive;
+         * the default is 4 MiB.
+         */
         public Builder maxApplyingBytes(long value) {
             settings.maxApplyingBytes = value;
             return this;
         }
 
         /**
-         * How many bytes of proposals may be in a leader's log and not applied; one proposal always may. Greater than 0,
-         * default 64 MiB.
+         * Sets the maximum size of the proposals that are in a leader's log but not yet applied. A single proposal is
+         * always allowed. The size must be positive; the default is 64 MiB.
          */
         public Builder maxUncommittedBytes(long value) {
             settings.maxUncommittedBytes = value;
@@ -157,24 +181,27 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
-         * How large a proposal or an encoded configuration change may be. Greater than 0, at most {@link
-         * LogStore#maxEntryBytes}, and the same on all members: an entry that a follower's log cannot hold stops that
-         * follower. Default 1 MiB.
+         * Sets the maximum size of a proposal or an encoded configuration change. It must be positive and at most
+         * {@link LogStore#maxEntryBytes}; the default is 1 MiB. Use the same value on all members, because a follower
+         * stops if its log cannot hold an entry.
          */
         public Builder maxProposalBytes(int value) {
             settings.maxProposalBytes = value;
             return this;
         }
 
-        /** How many requests may wait for the loop. At least 2, default 65,536. Rounded up to a power of two. */
+        /**
+         * Sets the capacity of the queue in which requests wait for the node's loop. It must be at least 2, and is
+         * rounded up to a power of two. The default is 65,536.
+         */
         public Builder requestCapacity(int value) {
             settings.requestCapacity = value;
             return this;
         }
 
         /**
-         * How many bytes of requests may be open, each counting its data and 128 bytes besides. At least {@link
-         * #maxProposalBytes} and those 128, default 64 MiB.
+         * Sets the maximum total size of unfinished requests, where each request counts as its data plus 128 bytes. It
+         * must be at least {@link #maxProposalBytes} plus 128; the default is 64 MiB.
          */
         public Builder maxPendingBytes(long value) {
             settings.maxPendingBytes = value;
@@ -182,29 +209,36 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
-         * How much this node is to lead: see {@link dev.coracle.raft.RaftConfig.Builder#priority}. It does not count in a
-         * transfer, against a log that ends in a later term, or while this node could not serve as a leader. Default 0.
+         * Sets this node's election priority; see {@link dev.coracle.raft.RaftConfig.Builder#priority}. The priority is
+         * ignored in a leadership transfer, against a candidate whose log ends in a later term, and while this node is
+         * unfit to lead. The default is 0.
          */
         public Builder priority(long value) {
             settings.priority = value;
             return this;
         }
 
-        /** How many messages may wait for the loop. At least 2, default 65,536. Rounded up to a power of two. */
+        /**
+         * Sets the capacity of the queue in which received messages wait for the node's loop. It must be at least 2,
+         * and is rounded up to a power of two. The default is 65,536.
+         */
         public Builder inboundCapacity(int value) {
             settings.inboundCapacity = value;
             return this;
         }
 
-        /** How many bytes of messages may wait for the loop; one always may. Greater than 0, default 64 MiB. */
+        /**
+         * Sets the maximum size of the received messages that wait for the node's loop. A single message is always
+         * allowed. The size must be positive; the default is 64 MiB.
+         */
         public Builder maxInboundBytes(long value) {
             settings.maxInboundBytes = value;
             return this;
         }
 
         /**
-         * How many bytes of entries the storage thread writes at most between two syncs; one entry is always written.
-         * Greater than 0, default 8 MiB.
+         * Sets the maximum size of the entries that are written between two syncs of the log. A larger entry is written
+         * alone. The size must be positive; the default is 8 MiB.
          */
         public Builder maxBatchBytes(long value) {
             settings.maxBatchBytes = value;
@@ -212,23 +246,29 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
-         * How many writes may be handed to the storage thread and not yet be back. With half as many the node takes no
-         * more entries: proposals wait, appends are lost and will be sent again. With all of them it stands still, as if
-         * its process were stopped, until the disk has caught up. At least 2, default 4,096.
+         * Sets the maximum number of unfinished writes to the log. At half of this number the node accepts no more
+         * entries: proposals wait, and received appends are dropped, to be sent again by the leader. At the full number
+         * the node pauses entirely until the disk catches up. The number must be at least 2; the default is 4,096.
          */
         public Builder maxOutstandingWrites(int value) {
             settings.maxOutstandingWrites = value;
             return this;
         }
 
-        /** After how many applied entries a snapshot is taken. Greater than 0, default 50,000. */
+        /**
+         * Sets the number of applied entries after which a snapshot is taken. It must be positive; the default is
+         * 50,000.
+         */
         public Builder snapshotEntries(long value) {
             settings.snapshotEntries = value;
             settings.snapshotEntriesGiven = true;
             return this;
         }
 
-        /** After how many bytes of applied entries a snapshot is taken. Greater than 0, default 64 MiB. */
+        /**
+         * Sets the total size of applied entries after which a snapshot is taken. It must be positive; the default is
+         * 64 MiB.
+         */
         public Builder snapshotBytes(long value) {
             settings.snapshotBytes = value;
             settings.snapshotBytesGiven = true;
@@ -236,10 +276,12 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
-         * By how much of what the last snapshot took, in percent, the log must have grown besides, once snapshots take
-         * more than 4 MiB: or a growing state would be written again and again. A restart restores the snapshot and
-         * applies that much more. Not negative; with 0 the other limits alone decide. The default is 50, and does not apply
-         * to a {@link #snapshotEntries} or {@link #snapshotBytes} that is set.
+         * Makes snapshots of a large state less frequent. Once a snapshot is larger than 4 MiB, the next one also waits
+         * until the log has grown by this percentage of that snapshot's size. In return, a restart may have to apply
+         * that much more of the log.
+         *
+         * <p>The percentage must not be negative, and 0 disables the rule. The default is 50, but the default does not
+         * delay a {@link #snapshotEntries} or {@link #snapshotBytes} limit that was set explicitly.
          */
         public Builder snapshotGrowthPercent(int value) {
             settings.snapshotGrowthPercent = value;
@@ -248,9 +290,9 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
-         * How long after a snapshot the next one is taken, if anything was applied since; 0 for no such limit. Not
-         * negative, default 0: entries and bytes bound how long a restart takes and how much disk the log does, and a
-         * quiet node need not write.
+         * Sets the time after a snapshot at which the next one is taken, provided that entries were applied in between.
+         * It must not be negative. The default, 0, disables timed snapshots, since the limits on entries and bytes
+         * already bound the restart time and the log's size.
          */
         public Builder snapshotIntervalNanos(long value) {
             settings.snapshotIntervalNanos = value;
@@ -258,12 +300,13 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
-         * How many entries before a snapshot stay in the log for followers that are a little behind; never more of them
-         * than about {@link #snapshotBytes} on the disk. Not negative, default 5,000.
+         * Sets how many entries before a snapshot stay in the log for followers that are slightly behind. They never
+         * take more than about {@link #snapshotBytes} on disk. The number must not be negative; the default is 5,000.
          *
-         * <p>What follows a snapshot that a follower is being sent stays until the follower has caught up, as long as it
-         * takes less than the {@linkplain LogStore#spareBytes room that remains}. If the follower does not gain on the
-         * leader for 30 election timeouts after the transfer, at most eight times {@link #snapshotBytes} stay for it.
+         * <p>When a follower is sent a snapshot, the entries after that snapshot also stay until the follower has
+         * caught up, as long as they are smaller than the log's {@linkplain LogStore#spareBytes remaining room}. If the
+         * follower's lag does not shrink for 30 election timeouts after the transfer, at most eight times
+         * {@link #snapshotBytes} are kept for it.
          */
         public Builder catchUpEntries(int value) {
             settings.catchUpEntries = value;
@@ -272,9 +315,10 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
-         * How many bytes of entries at the end of the log are kept in memory, and never more than about 9,000 entries;
-         * older ones are read from the disk when a follower that is behind, or the state machine, needs them. Greater
-         * than 0. The default is up to 32 MiB while a follower or the state machine lags, and about 2 MiB otherwise.
+         * Sets the size of the in-memory cache of the newest log entries, which also never holds more than about 9,000
+         * entries. Older entries are read from disk when a lagging follower or the state machine needs them. The size
+         * must be positive. By default the cache holds up to 32 MiB while a follower or the state machine lags, and
+         * about 2 MiB otherwise.
          */
         public Builder logCacheBytes(long value) {
             settings.logCacheBytes = value;
@@ -283,10 +327,10 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
-         * Lowers the node's memory limits to suit a heap of this size: {@link #logCacheBytes} to a sixteenth of the heap,
-         * and {@link #maxInboundBytes} and {@link #maxInflightBytes} to an eighth each. The log cache keeps room for one
-         * message of {@link #maxSizePerMessage}, and the other two limits for two. No limit is raised. Call this method after
-         * setting those four values. A size of 0 stands for an unknown heap, and changes nothing.
+         * Lowers the node's memory limits to suit a heap of this size: {@link #logCacheBytes} to a sixteenth of the
+         * heap, and {@link #maxInboundBytes} and {@link #maxInflightBytes} to an eighth each. The log cache keeps room
+         * for one message of {@link #maxSizePerMessage}, and the other two limits for two. No limit is raised. Call
+         * this method after setting those four values. A size of 0 stands for an unknown heap, and changes nothing.
          */
         public Builder heapBytes(long value) {
             if (value > 0) {
@@ -294,12 +338,13 @@ public final class NodeConfig implements Cloneable {
                 settings.logCacheBytes = Math.min(settings.logCacheBytes, share / 2);
                 settings.usedLogCacheBytes = Math.min(settings.usedLogCacheBytes, settings.logCacheBytes);
                 settings.maxInboundBytes = Math.min(settings.maxInboundBytes, share);
-                settings.maxInflightBytes = Math.min(settings.maxInflightBytes, Math.max(share, settings.maxSizePerMessage));
+                settings.maxInflightBytes =
+                        Math.min(settings.maxInflightBytes, Math.max(share, settings.maxSizePerMessage));
             }
             return this;
         }
 
-        /** How many snapshots are kept. Greater than 0, default 2. */
+        /** Sets how many snapshots are kept. The number must be positive; the default is 2. */
         public Builder keptSnapshots(int value) {
             settings.keptSnapshots = value;
             keptSnapshotsGiven = true;
@@ -307,10 +352,13 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
-         * Whether snapshots are checkpoints, which are cheap to take and expensive to send. Then a leader keeps the entries
-         * that a member lacks while they take less than the state and than the {@linkplain LogStore#spareBytes room that
-         * remains}, and three defaults change: {@link #snapshotEntries} is 250,000, {@link #keptSnapshots} is 1, and {@link
-         * #catchUpEntries} has no limit but {@link #snapshotBytes}. Default false.
+         * Sets whether snapshots are checkpoints of a state machine on disk, which are cheap to take but expensive to
+         * send. The default is false.
+         *
+         * <p>With checkpoints, a leader keeps the entries that a member lacks, as long as they are smaller than both
+         * the state and the log's {@linkplain LogStore#spareBytes remaining room}. Three defaults also change:
+         * {@link #snapshotEntries} is 250,000, {@link #keptSnapshots} is 1, and {@link #catchUpEntries} is limited only
+         * by {@link #snapshotBytes}.
          */
         public Builder checkpoints(boolean value) {
             settings.checkpoints = value;
@@ -318,8 +366,9 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
-         * The first members of a new cluster, the same on each of them. They count only while the log is empty: without
-         * them a node with an empty log waits to be added by others. Default none.
+         * Sets the initial members of a new cluster. Each of them must be given the same list. The list is used only
+         * while the log is empty. By default there is no list, and a node with an empty log waits until an existing
+         * cluster adds it.
          */
         public Builder bootstrap(List<Bootstrap.Peer> value) {
             settings.bootstrap = List.copyOf(value);
@@ -327,9 +376,10 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
-         * The configuration before the first entry, as raft-rs's clusters begin with one: instead of {@link #bootstrap},
-         * whose entries would be others than theirs. The same on each first member, and at every start of it: the log
-         * does not hold it. Default none.
+         * Sets the configuration that holds before the first log entry, which is how raft-rs clusters start. Use it for
+         * such clusters instead of {@link #bootstrap}, which writes entries that raft-rs members do not have. The log
+         * does not store this configuration, so each initial member must be given the same one at every start. By
+         * default there is none.
          */
         public Builder initialConfiguration(ConfState value) {
             settings.initialConfiguration = value;
@@ -337,9 +387,10 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
-         * Who leads a new cluster in term 1 without asking for votes, as the leader in the list of a raftify cluster does:
-         * this node counts as having voted for it, and never votes for another in that term. To be given at every start.
-         * Default {@link RawNode#NONE}: nobody does. Must not be the node itself, which asks.
+         * Sets the node that leads a new cluster in term 1 without an election, like the leader in a raftify cluster's
+         * peer list. This node acts as if it had voted for that leader, and votes for no other node in term 1. The
+         * value must be given at every start, and must not be this node's own id. The default, {@link RawNode#NONE},
+         * means that the first leader is elected.
          */
         public Builder firstLeader(long value) {
             settings.firstLeader = value;
@@ -347,23 +398,27 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
-         * Takes the core's log lines. Default SLF4J, under {@code dev.coracle.raft}, where the core's INFO is DEBUG and
-         * its DEBUG is TRACE: it has lines of that level for each write.
+         * Sets the logger of the Raft core. The default logs to SLF4J under {@code dev.coracle.raft}. Because the core
+         * logs several lines for each write, the default maps the core's INFO to DEBUG, and its DEBUG to TRACE.
          */
         public Builder logger(RaftLogger value) {
             settings.logger = value;
             return this;
         }
 
-        /** Hears the core's events, on the loop. Default {@link RaftObserver#NONE}. */
+        /**
+         * Sets the observer of the Raft core's events, which is called on the node's loop. The default is
+         * {@link RaftObserver#NONE}.
+         */
         public Builder observer(RaftObserver value) {
             settings.observer = value;
             return this;
         }
 
         /**
-         * Hears of reads of the log, of snapshots, of commits and of the state machine, with durations by {@code clock}; what
-         * the log itself does, the log tells. Default {@link StorageObserver#NONE}.
+         * Sets the observer of log reads, snapshots, commits and the state machine, and the clock that measures their
+         * durations. The log store reports its own events, such as syncs, separately. The default is
+         * {@link StorageObserver#NONE}.
          */
         public Builder storageObserver(StorageObserver value, Clock clock) {
             settings.storageObserver = value;
@@ -372,25 +427,29 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
-         * The clock whose time is given to {@link Agent#doWork}, which lets a leader answer {@link RaftNode#leaseRead} from
-         * its lease. All members of a cluster must have one then, with the same ticks; of any two of their clocks the
-         * faster may run up to a third faster than the other. Null, the default, is none: such reads are as any other.
+         * Enables {@link RaftNode#leaseRead}. Pass the clock whose time is given to {@link Agent#doWork}. All members
+         * then need a clock and equal tick settings, and no member's clock may run more than a third faster than
+         * another's. With null, the default, {@code leaseRead} behaves like {@link RaftNode#read}.
          */
         public Builder clock(@Nullable Clock value) {
             settings.clock = value;
             return this;
         }
 
-        /** Sends and gets notes that travel with heartbeats. Default {@link HeartbeatNotes#NONE}. */
+        /**
+         * Sets the source and receiver of the notes that are sent with heartbeats. The default is
+         * {@link HeartbeatNotes#NONE}.
+         */
         public Builder heartbeatNotes(HeartbeatNotes value) {
             settings.heartbeatNotes = value;
             return this;
         }
 
         /**
-         * Checks everything but what {@link dev.coracle.raft.RaftConfig} checks when the node is made: id and ticks.
+         * Validates the values and builds the configuration. The Raft core checks the id and the ticks further when the
+         * node is created.
          *
-         * @throws IllegalArgumentException naming the field, the value and the rule
+         * @throws IllegalArgumentException if a value is invalid; the message names the setting, the value and the rule
          */
         public NodeConfig build() {
             settings.check();

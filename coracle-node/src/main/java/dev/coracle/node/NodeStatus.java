@@ -5,21 +5,21 @@ import dev.coracle.raft.Status;
 import java.util.List;
 
 /**
- * What a node knows about itself, at one moment.
+ * The status of a node at one moment.
  *
- * @param raft what the core says
- * @param firstIndex the first entry that can still be sent to others without a snapshot
- * @param lastIndex the last entry that is durable here
+ * @param raft the status of the Raft core
+ * @param firstIndex the index of the oldest entry that can still be sent to followers without a snapshot
+ * @param lastIndex the index of the last entry that is durable on this node
  * @param snapshot the newest snapshot, or {@link SnapshotMetadata#EMPTY}
- * @param snapshotting whether a snapshot is under way
- * @param openRequestBytes what the requests under way count against {@link NodeConfig.Builder#maxPendingBytes}
- * @param outstandingWrites the writes handed to the storage thread and not yet back
- * @param syncs the number of syncs of the log since it was opened
- * @param leaderCommit the highest index that a leader has said to be committed; this node may lack entries up to there
- * @param pendingProposals the proposals and configuration changes made here whose entries are not committed yet
- * @param unreadyReason why the node is not ready; empty if it knows a leader, awaits no snapshot, and stores and applies
- *     committed entries within three election timeouts
- * @param warnings what keeps the node from serving as a leader: its disk is full or hangs, or its state machine hangs
+ * @param snapshotting whether a snapshot is in progress
+ * @param openRequestBytes the size of the unfinished requests, which {@link NodeConfig.Builder#maxPendingBytes} limits
+ * @param outstandingWrites the number of unfinished writes to the log
+ * @param syncs the number of syncs since the log was opened
+ * @param leaderCommit the highest commit index that a leader has reported; this node's log may end before it
+ * @param pendingProposals the number of this node's proposals and configuration changes that are not yet committed
+ * @param unreadyReason why the node is not ready, or empty if it is. A ready node knows a leader, waits for no
+ *     snapshot, and stores and applies committed entries within three election timeouts
+ * @param warnings the faults that make the node unfit to lead, such as a full or hung disk, or a hung state machine
  * @param vitals early signs of trouble
  */
 public record NodeStatus(
@@ -36,12 +36,12 @@ public record NodeStatus(
         String unreadyReason,
         List<String> warnings,
         Vitals vitals) {
-    /** Copies the list. */
+    /** Creates a status with an immutable copy of {@code warnings}. */
     public NodeStatus {
         warnings = List.copyOf(warnings);
     }
 
-    /** The status of a node that is ready and has no warnings. */
+    /** Creates the status of a node that is ready and has no warnings. */
     public NodeStatus(
             Status raft,
             long firstIndex,
@@ -69,7 +69,9 @@ public record NodeStatus(
                 Vitals.UNKNOWN);
     }
 
-    /** The status of a node that has heard of no leader's commit index, and has no proposals. */
+    /**
+     * Creates the status of a ready node that has no warnings or pending proposals, and knows no leader's commit index.
+     */
     public NodeStatus(
             Status raft,
             long firstIndex,

@@ -4,10 +4,11 @@ import dev.coracle.raft.ConfState;
 import dev.coracle.raft.RoleName;
 
 /**
- * What metrics ask of a node, as of the end of a turn of its loop.
+ * A summary of a node's state that is cheap to read, for example for metrics. The node's loop updates it after each
+ * turn.
  *
- * @param leader who leads, or {@link dev.coracle.raft.RawNode#NONE}
- * @param applied the last index that the state machine has applied, as far as the loop knows
- * @param configuration the one in force, which may be ahead of what the state machine has noted
+ * @param leader the id of the leader, or {@link dev.coracle.raft.RawNode#NONE}
+ * @param applied the last index that the state machine has reported as applied
+ * @param configuration the configuration in effect, which the state machine may not have seen yet
  */
 public record NodeView(RoleName role, long leader, long term, long commit, long applied, ConfState configuration) {}

@@ -40,15 +40,18 @@ import org.jctools.queues.atomic.SpscAtomicArrayQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A durable member of a Raft cluster: the core driven over a log, snapshots, a network and a state machine, which are all
- * handed in. It has no threads: whoever makes it runs its {@link #agents}, each by one thread at a time.
+ * A durable member of a Raft cluster. It connects the Raft core to a log store, a snapshot store, a transport and a
+ * state machine, which the caller provides. The node has no threads: the caller runs its {@link #agents}, each on one
+ * thread at a time.
  *
- * <p>Requests may be made by any thread and never block. Every one of them ends in exactly one call of its {@link Reply},
- * at the latest when its deadline has passed, as long as the agents are run; a deadline is a moment of the clock whose
- * time is given to {@link Agent#doWork}. Only the leader takes proposals, configuration changes and transfers; while no
- * leader is known they wait, and when another node leads they fail with its id.
+ * <p>Any thread may submit requests, and doing so never blocks. As long as the agents are run, every request ends with
+ * exactly one call of its {@link Reply}, at the latest when its deadline has passed. Deadlines use the clock whose time
+ * is given to {@link Agent#doWork}.
  *
- * <p>A broken invariant, a failure of the storage and an exception out of the state machine stop the node for good.
+ * <p>Only the leader accepts proposals, configuration changes and leadership transfers. They wait while no leader is
+ * known, and fail with the leader's id if another node leads.
+ *
+ * <p>A broken invariant, a storage failure or an exception from the state machine stops the node permanently.
  */
 public final class RaftNode implements AutoCloseable {
     private final NodeSettings settings;
@@ -77,12 +80,12 @@ public final class RaftNode implements AutoCloseable {
     };
 
     /**
-     * Recovers a node from its log; the state machine is restored in the first turn of its agent.
+     * Recovers a node from its log. The state machine is restored later, when the agents are run.
      *
      * @param transport carries the node's messages; the caller starts it with {@link #inbound} and closes it
-     * @throws Check.BrokenInvariantException if what the log holds contradicts itself
-     * @throws IllegalArgumentException if the configuration breaks a rule of the core, or allows proposals that the log
-     *     cannot hold
+     * @throws Check.BrokenInvariantException if the log's contents are inconsistent
+     * @throws IllegalArgumentException if the Raft core rejects the configuration, or if the configuration allows
+     *     proposals that are too large for the log
      */
     public RaftNode(
             NodeConfig config,
@@ -200,27 +203,28 @@ public final class RaftNode implements AutoCloseable {
     }
 
     /**
-     * What drives the node: loop, storage writer, applier, snapshot writer, entry reader and the log's housekeeping. Each
-     * may have a thread of its own; all may share one. They go on to be run for a while after {@link #close}, to end what is open.
+     * Returns the agents that do the node's work: the loop, the storage writer, the applier, the snapshot writer, the
+     * entry reader and the log's housekeeping. They may run on separate threads or share one. Keep running them briefly
+     * after {@link #close}, so that they can fail the unfinished requests.
      */
     public List<Agent> agents() {
         return List.of(loop, storageWriter, applier, snapshotWriter, entryReader, housekeeping);
     }
 
-    /** Where the transport hands in messages for this node. */
+    /** Returns the receiver to which the transport delivers this node's messages. */
     public Transport.Inbound inbound() {
         return inbox;
     }
 
-    /** The node's id. */
+    /** Returns the node's id. */
     public long id() {
         return settings.id;
     }
 
     /**
-     * Proposes a command. Done with what the state machine returned for it here.
+     * Proposes a command. The reply receives the result that this node's state machine returned for it.
      *
-     * @param data the command, at least one byte; the node takes ownership
+     * @param data the command, at least one byte; the caller must not modify it afterwards
      * @throws IllegalArgumentException if {@code data} is empty
      */
     public void propose(byte[] data, long deadlineNanos, Reply<@Nullable Object> reply) {
@@ -228,10 +232,11 @@ public final class RaftNode implements AutoCloseable {
     }
 
     /**
-     * Proposes a command. Done with what the state machine returned for it here.
+     * Proposes a command with an entry context. The reply receives the result that this node's state machine returned
+     * for it.
      *
-     * @param data the command, at least one byte; the node takes ownership
-     * @param context the context of the entry, which only raft-rs's dialect has; null for none
+     * @param data the command, at least one byte; the caller must not modify it afterwards
+     * @param context the entry's context, which only raft-rs's dialect supports, or null
      * @throws IllegalArgumentException if {@code data} is empty
      */
     public void propose(byte[] data, byte @Nullable [] context, long deadlineNanos, Reply<@Nullable Object> reply) {
@@ -244,9 +249,9 @@ public final class RaftNode implements AutoCloseable {
     }
 
     /**
-     * Proposes an empty entry, like that of a new leader, which no state machine sees. Done with its index when it is
-     * applied here. A member that has this index has stored something since this call. Like a configuration change, it is
-     * accepted when the disk has no room for commands.
+     * Proposes an empty entry, which no state machine sees. The reply receives the entry's index once this node has
+     * applied it. Any member whose log reaches that index must have written to its log since this call. Like a
+     * configuration change, a barrier is accepted even when the disk has no room for commands.
      */
     public void barrier(long deadlineNanos, Reply<Long> reply) {
         submit(new Request.Proposal(new byte[0], null, deadlineNanos, new Reply<@Nullable Object>() {
@@ -267,7 +272,10 @@ public final class RaftNode implements AutoCloseable {
         }));
     }
 
-    /** No log need take what is longer. */
+    /**
+     * Tells whether a proposal is within {@code maxProposalBytes}, and fails the reply if not. A larger entry might not
+     * fit into a member's log.
+     */
     private boolean fits(String what, int bytes, Reply<?> reply) {
         if (bytes > settings.maxProposalBytes) {
             reply.failed(Failures.of(
@@ -279,18 +287,19 @@ public final class RaftNode implements AutoCloseable {
     }
 
     /**
-     * Proposes a change of the configuration. Done with the configuration that it led to, which may be a joint one that
-     * is still to be left, once it is in force here and noted by the state machine. Refused where the transport has peers
-     * that ignore this form ({@link Transport#takesNewerChanges}).
+     * Proposes a configuration change. The reply receives the resulting configuration, which may be a joint one, once
+     * it is in effect on this node and the state machine has been told. The change is refused if some peers would
+     * ignore the {@code ConfChangeV2} format; see {@link Transport#takesNewerChanges}.
      */
     public void changeConfiguration(ConfChangeV2 change, long deadlineNanos, Reply<ConfState> reply) {
         changeConfiguration(change, null, null, deadlineNanos, reply);
     }
 
     /**
-     * Proposes a change of the configuration as {@link #changeConfiguration(ConfChangeV2, long, Reply)}.
+     * Proposes a configuration change with an entry context; see {@link #changeConfiguration(ConfChangeV2, long,
+     * Reply)}.
      *
-     * @param context the context of the entry, which only raft-rs's dialect has; null for none
+     * @param context the entry's context, which only raft-rs's dialect supports, or null
      */
     public void changeConfiguration(
             ConfChangeV2 change, byte @Nullable [] context, long deadlineNanos, Reply<ConfState> reply) {
@@ -298,10 +307,11 @@ public final class RaftNode implements AutoCloseable {
     }
 
     /**
-     * The same for a change that was decided about one configuration.
+     * Proposes a configuration change on the condition that the configuration is still the expected one; see
+     * {@link #changeConfiguration(ConfChangeV2, long, Reply)}.
      *
-     * @param expected that configuration: if another one is in force when the change is proposed, it fails as {@link
-     *     Failure.Kind#CHANGE_PENDING}; null for any
+     * @param expected the configuration that must be in effect when the change is proposed, or null for any. If another
+     *     one is in effect, the request fails with {@link Failure.Kind#CHANGE_PENDING}
      */
     public void changeConfiguration(
             ConfChangeV2 change,
@@ -319,7 +329,10 @@ public final class RaftNode implements AutoCloseable {
         }
     }
 
-    /** The same in the older form, the only one that some programs of etcd's dialect understand. */
+    /**
+     * Proposes a configuration change in the older {@code ConfChange} format, the only one that some programs built on
+     * etcd's raft understand. The reply receives the resulting configuration.
+     */
     public void changeConfiguration(ConfChange change, long deadlineNanos, Reply<ConfState> reply) {
         if (fits("change", codec.encode(change).length, reply)) {
             submit(new Request.Configuration(change, null, null, null, deadlineNanos, reply));
@@ -327,85 +340,87 @@ public final class RaftNode implements AutoCloseable {
     }
 
     /**
-     * Reads linearizably (thesis §6.4), on any member. Done, on the applier's thread, with the index that the state
-     * machine stands at: the reply may look at the state machine, which has everything that was done before this call.
+     * Performs a linearizable read (thesis §6.4), on any member. The reply is called on the applier's thread with the
+     * last applied index. It may then read the state machine, which reflects every request that completed before this
+     * call.
      */
     public void read(long deadlineNanos, Reply<Long> reply) {
         submit(new Request.Read(true, false, deadlineNanos, reply));
     }
 
     /**
-     * Reads as {@link #read} does, but trusts the clocks (thesis §6.4.1): the leader answers without a round of messages as
-     * long as it knows, by the time that has passed since the last one, that no other node can lead. Other members ask the
-     * leader. Without a {@link NodeConfig.Builder#clock}, without check-quorum, or without a lease at the moment, it is the
-     * same as {@link #read}. With {@link NodeConfig.Builder#fastFailover} the leader takes leases only while these reads
-     * keep coming.
+     * Performs a read like {@link #read}, but relies on clocks (thesis §6.4.1). While the leader holds a lease, no
+     * other node can lead, so the leader answers without a round of heartbeats. Other members ask the leader.
+     *
+     * <p>Without a {@link NodeConfig.Builder#clock}, check-quorum or a current lease, this method behaves like
+     * {@link #read}. With {@link NodeConfig.Builder#fastFailover}, the leader holds a lease only while lease reads keep
+     * arriving.
      */
     public void leaseRead(long deadlineNanos, Reply<Long> reply) {
         submit(new Request.Read(true, true, deadlineNanos, reply));
     }
 
     /**
-     * Reads what this node has, which may be old. Done, on the applier's thread, with the index that the state machine
-     * stands at.
+     * Reads this node's state, which may be stale. The reply is called on the applier's thread with the last applied
+     * index, and may then read the state machine.
      */
     public void staleRead(long deadlineNanos, Reply<Long> reply) {
         submit(new Request.Read(false, false, deadlineNanos, reply));
     }
 
     /**
-     * Reads what this node has once its state machine has applied {@code index}, for example that of an earlier proposal.
-     * Done, on the applier's thread, with the index that the state machine stands at.
+     * Reads this node's state once it has applied {@code index}, for example the index of an earlier proposal. The
+     * reply is called on the applier's thread with the last applied index, and may then read the state machine.
      */
     public void readAt(long index, long deadlineNanos, Reply<Long> reply) {
         submit(new Request.ReadAt(index, deadlineNanos, reply));
     }
 
     /**
-     * Hands leadership to another voter (thesis §3.10), whatever its priority. Done with its id once it leads. A voter whose
-     * disk is full or hangs, or whose state machine is stalled, does not take over.
+     * Transfers leadership to another voter (thesis §3.10), regardless of its priority. The reply receives the target's
+     * id once the target leads. A voter declines if its disk is full or hung, or if its state machine is stalled.
      */
     public void transferLeadership(long target, long deadlineNanos, Reply<Long> reply) {
         submit(new Request.Transfer(target, deadlineNanos, reply));
     }
 
     /**
-     * Starts an election, unless the node leads or may not; nor does it while a leader trusts that it does not, with a
-     * {@link NodeConfig.Builder#clock} and check-quorum, for an election timeout after it has heard from one or has started
-     * again. Done with whether it was tried.
+     * Starts an election, unless this node already leads or cannot be elected. With a {@link NodeConfig.Builder#clock}
+     * and check-quorum, the node does not campaign within an election timeout of a restart or of a leader's last
+     * message, because a lease may depend on that. The reply receives false in that case, and true otherwise.
      */
     public void campaign(long deadlineNanos, Reply<Boolean> reply) {
         submit(new Request.Campaign(deadlineNanos, reply));
     }
 
     /**
-     * Makes a follower forget its leader, until it hears from it again: for whoever knows sooner than by silence that the
-     * leader is gone, and wants this node to vote for another one at once. With a {@link NodeConfig.Builder#clock} and
-     * check-quorum a lease may count on its not voting, and it does not before an election timeout after the leader's last
-     * word. Done with whether there was a leader to forget.
+     * Makes a follower forget its leader until it hears from that leader again, so that the follower can vote for
+     * another node at once. Use this when the leader is known to be gone. With a {@link NodeConfig.Builder#clock} and
+     * check-quorum, the follower still withholds its vote for an election timeout after the leader's last message,
+     * because a lease may depend on that. The reply receives whether there was a leader to forget.
      */
     public void forgetLeader(long deadlineNanos, Reply<Boolean> reply) {
         submit(new Request.ForgetLeader(deadlineNanos, reply));
     }
 
     /**
-     * Gives leadership up, if the node leads in {@code term}, by moving on to the next term. Done with that term; any
-     * node, this one too, may be elected then.
+     * Makes this node step down if it leads in {@code term}, by moving to the next term. The reply receives the new
+     * term. Any node may then be elected, including this one.
      */
     public void stepDown(long term, long deadlineNanos, Reply<Long> reply) {
         submit(new Request.StepDown(term, deadlineNanos, reply));
     }
 
     /**
-     * Takes a snapshot that covers this node's commit index at the call, and so all that it has applied. Done when that
-     * snapshot is durable and recorded in the log. If nothing was applied since the newest one, that one is verified, and
-     * written again only if it cannot be read.
+     * Takes a snapshot that covers this node's current commit index, and therefore everything that it has applied. The
+     * reply is called when the snapshot is durable and recorded in the log. If nothing was applied since the newest
+     * snapshot, that snapshot is verified instead, and rewritten only if it cannot be read.
      */
     public void snapshot(long deadlineNanos, Reply<SnapshotMetadata> reply) {
         submit(new Request.TakeSnapshot(deadlineNanos, reply));
     }
 
-    /** Asks for all that the node knows about itself. */
+    /** Requests the node's full status. */
     public void status(long deadlineNanos, Reply<NodeStatus> reply) {
         submit(new Request.AskStatus(deadlineNanos, reply));
     }
@@ -417,19 +432,22 @@ public final class RaftNode implements AutoCloseable {
         }
     }
 
-    /** What the node knew of itself at the end of the loop's last turn. Any thread may call, often. */
+    /**
+     * Returns a summary of the node's state as of the last turn of its loop. The call is cheap, and any thread may make
+     * it.
+     */
     public NodeView view() {
         return loop.view();
     }
 
-    /** The number of messages from the network that were refused because they made no sense. */
+    /** Returns the number of received messages that were refused as invalid. */
     public long refusedMessages() {
         return inbox.refused();
     }
 
     /**
-     * Sets who hears, once and on whatever thread, of the failure that stopped the node; at once if it has happened. The
-     * node is dead then, and its process should end.
+     * Sets the listener for the failure that stops the node. The listener is called once, on any thread, and
+     * immediately if the node has already failed. A failed node never recovers, so its process should exit.
      */
     public void onFailure(Consumer<Throwable> listener) {
         lifecycle.onFailure(listener);
@@ -441,21 +459,22 @@ public final class RaftNode implements AutoCloseable {
     }
 
     /**
-     * Tells whether closing has left a thread in the state machine ({@link AgentRunner#close}). That state machine may still
-     * change, and must not be given to another node.
+     * Tells whether {@link AgentRunner#close} gave up waiting for a thread that was inside the state machine. Such a
+     * state machine may still change, and must not be given to another node.
      */
     public boolean hasAbandonedStateMachine() {
         return applier.isAbandoned() || snapshotWriter.isAbandoned();
     }
 
-    /** What stopped the node, or null if nothing did or {@link #close}. */
+    /** Returns the failure that stopped the node, or null if the node is running or was stopped by {@link #close}. */
     public @Nullable Throwable failure() {
         return lifecycle.failure();
     }
 
     /**
-     * Stops the node. The next turn of its loop fails everything open; what is made afterwards fails at once. Log,
-     * snapshots and transport stay open, and are the caller's to close when the agents are not run any more.
+     * Stops the node. The next turn of its loop fails all unfinished requests, and later requests fail at once. The
+     * log, the snapshot store and the transport stay open; the caller closes them after it has stopped running the
+     * agents.
      */
     @Override
     public void close() {
@@ -464,7 +483,9 @@ public final class RaftNode implements AutoCloseable {
         snapshotWriter.wake();
     }
 
-    /** The log's own agent, whose failures stop the node like those of the others. */
+    /**
+     * Wraps the log store's housekeeping agent, so that an exception from it stops the node as with the other agents.
+     */
     private static final class Housekeeping extends NodeAgent {
         private final Agent agent;
 

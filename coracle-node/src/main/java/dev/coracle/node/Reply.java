@@ -3,25 +3,25 @@ package dev.coracle.node;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes the end of a request. Exactly one of its methods is called by the node, exactly once: on one of the node's threads, or, if
- * the request is refused at once, on the caller's before its call returns. It must return soon and not throw; what it
- * throws is logged and dropped.
+ * The callback that receives the outcome of a request. The node calls exactly one of its methods, exactly once. The
+ * call is made on one of the node's threads, or on the submitting thread if the request is refused immediately. A reply
+ * must return quickly and must not throw; an exception from it is logged and ignored.
  *
- * @param <T> what a request gives that is done
+ * @param <T> the type of a successful request's result
  */
 public interface Reply<T extends @Nullable Object> {
-    /** The request is done. */
+    /** Called when the request has succeeded. */
     void done(T result);
 
     /**
-     * The request is done, as an entry of the log. By default {@link #done(Object)} is called.
+     * Called when a proposal has succeeded. The default calls {@link #done(Object)}.
      *
-     * @param index the entry's
+     * @param index the log index of the proposal's entry
      */
     default void done(T result, long index) {
         done(result);
     }
 
-    /** The request is not done, or nobody knows; the failure says which. */
+    /** Called when the request has failed or its outcome is unknown. {@link Failure#certainty} tells which. */
     void failed(Failure failure);
 }

@@ -2,7 +2,7 @@ package dev.coracle.node;
 
 import dev.coracle.raft.SnapshotMetadata;
 
-/** The state machine could not take over the state of a snapshot; its cause is what the state machine threw. */
+/** Thrown when the state machine cannot restore a snapshot. The cause is the exception from the state machine. */
 public final class RestoreException extends StorageException {
     private static final long serialVersionUID = 1L;
 

@@ -7,32 +7,32 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.List;
 
-/** The durable snapshots. They stream, in and out. May be used by several threads. */
+/** Stores snapshots durably. Their data is written and read as streams. Implementations must be thread-safe. */
 public interface SnapshotStore {
-    /** A snapshot being written. */
+    /** A snapshot that is being written. */
     interface Sink extends AutoCloseable {
-        /** Where its data goes. */
+        /** Returns the stream to which the snapshot's data is written. */
         OutputStream data();
 
-        /** Makes the snapshot durable under its name; another one of the same id is replaced. */
+        /** Makes the snapshot durable and visible in the store, replacing any snapshot with the same id. */
         void commit() throws StorageException, IOException;
 
-        /** Drops what was written, unless it was committed. */
+        /** Discards the written data, unless the snapshot was committed. */
         @Override
         void close();
     }
 
-    /** A snapshot being read, with its checksum verified before {@link #data} reports its end. */
+    /** A snapshot that is being read. Its checksum is verified before the {@link #data} stream reports its end. */
     interface Source extends AutoCloseable {
-        /** What it covers. */
+        /** Returns the snapshot's index, term and configuration. */
         SnapshotMetadata metadata();
 
-        /** The number of bytes of its data. */
+        /** Returns the size of the snapshot's data in bytes. */
         long size();
 
         /**
-         * Its data, from the first byte on at each call; one stream is read at a time. Throws an {@link IOException} that
-         * says so if the snapshot is damaged.
+         * Returns a stream of the snapshot's data. Each call starts again at the first byte, and only one stream may be
+         * read at a time. The stream throws an {@link IOException} if the snapshot is damaged.
          */
         InputStream data();
 
@@ -40,36 +40,45 @@ public interface SnapshotStore {
         void close() throws IOException;
     }
 
-    /** Begins to write a snapshot. */
+    /** Starts writing a new snapshot. */
     Sink create(long group, SnapshotMetadata metadata) throws StorageException;
 
     /**
-     * Opens a snapshot.
+     * Opens a snapshot for reading.
      *
-     * @throws StorageException if it is missing or its head is damaged
+     * @throws StorageException if the snapshot is missing or its header is damaged
      */
     Source open(long group, EntryId id) throws StorageException;
 
-    /** Opens a snapshot for a transport that sends it to {@code receiver}, so that a store can report the progress. */
+    /**
+     * Opens a snapshot that a transport will send to {@code receiver}. A store may override this to report the
+     * transfer's progress.
+     */
     default Source openToSend(long group, EntryId id, long receiver) throws StorageException {
         return open(group, id);
     }
 
-    /** The ids of the snapshots that are there, newest first; whether they are sound shows when they are read. */
+    /**
+     * Returns the ids of the stored snapshots, newest first. A damaged snapshot may be listed, since damage is detected
+     * only by reading.
+     */
     List<EntryId> list(long group) throws StorageException;
 
-    /** Deletes all but the newest {@code keep} snapshots up to {@code newest}; what is being read stays readable. */
+    /**
+     * Deletes old snapshots. Among those that are not newer than {@code newest}, only the newest {@code keep} remain.
+     * Open readers of a deleted snapshot can continue.
+     */
     void purge(long group, EntryId newest, int keep) throws StorageException;
 
     /**
-     * Deletes a snapshot that the log does not record, if it is there; what is being read stays readable. By default it stays
-     * until it is purged.
+     * Deletes a snapshot that is not recorded in the log, if it exists. Open readers can continue. The default does
+     * nothing, so the snapshot stays until it is purged.
      */
     default void delete(long group, EntryId id) throws StorageException {}
 
     /**
-     * Tells whether a snapshot was refused, since the last call, for lack of room that a new snapshot of this node would
-     * free. The node then takes one. Called by the loop, so it must not block.
+     * Tells whether, since the last call, the store refused a snapshot for lack of space that a new local snapshot
+     * would free. The node then takes a new snapshot. The node's loop calls this, so it must not block.
      */
     default boolean takeDemandForRoom(long group) {
         return false;

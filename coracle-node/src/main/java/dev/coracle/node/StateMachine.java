@@ -9,83 +9,101 @@ import java.io.OutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the log drives, as bytes. Called by one thread, the applier's, in the order of the log, the same on every node.
- * An exception out of {@code apply} or {@code restore} stops the node: the states of the nodes could differ from there.
+ * The replicated state, to which the node applies committed entries as bytes. One thread, the applier's, calls it in
+ * log order, which is the same on every node. An exception from {@code apply} or {@code restore} stops the node,
+ * because its state could otherwise diverge from the other nodes.
  */
 public interface StateMachine {
-    /** A view of the state, pinned at one index, that is written while {@code apply} goes on. */
+    /** A view of the state as of one log index, which can be written out while later entries are applied. */
     interface PinnedSnapshot extends AutoCloseable {
-        /** Writes the pinned state. Called once, by another thread than the applier's. */
+        /** Writes the pinned state to a snapshot. Called once, and not on the applier's thread. */
         void writeTo(OutputStream out) throws IOException;
 
-        /** How many bytes the snapshot has copied to files beside its data. Asked after {@link #writeTo}. */
+        /**
+         * Returns the size of the files that this snapshot has copied in addition to its data stream. Called after
+         * {@link #writeTo}.
+         */
         default long copiedBytes() {
             return 0;
         }
 
-        /** Unpins. Called by the thread that wrote, also if writing failed or never began. */
+        /**
+         * Releases the pinned state. Called by the thread that wrote the snapshot, even if writing failed or never
+         * began.
+         */
         @Override
         void close();
     }
 
-    /** Called before all else, unless the node begins with a {@link #restore}. */
+    /** Called before any entry is applied, if the node starts without a snapshot to {@link #restore}. */
     default void beginEmpty() throws StorageException {}
 
     /**
      * Applies a committed entry that carries data.
      *
-     * @return what the proposer's reply gets, on the node that proposed the entry; a {@link Failure} fails its request
+     * @return the result for the proposer's reply, which is used only on the node that proposed the entry; returning a
+     *     {@link Failure} fails the request
      */
     @Nullable
     Object apply(long index, long term, byte[] data);
 
     /**
-     * The same for an entry with a context, which etcd's programs do not have; null for none. What this returns counts;
-     * by default the context is ignored.
+     * Applies a committed entry that carries data and possibly a context. The node calls only this overload. The
+     * default ignores the context and calls {@link #apply(long, long, byte[])}. The context is null if the entry has
+     * none, which is always so in etcd's dialect.
      */
     default @Nullable Object apply(long index, long term, byte[] data, byte @Nullable [] context) {
         return apply(index, term, data);
     }
 
-    /** Notes a configuration that takes effect at {@code index}, with the change that led to it. */
+    /** Called when a configuration change takes effect at {@code index}, with the resulting configuration. */
     default void configurationChanged(long index, ConfChangeV2 change, ConfState configuration) {}
 
     /**
-     * Asked before each {@link #snapshot}, by the loop's thread, so it must be thread-safe and must not block. True, the
-     * default, is followed by that call unless the node stops. False postpones the snapshot, and the node asks again.
+     * Asks whether a snapshot may be taken now. If the result is true, as by default, {@link #snapshot} is called next
+     * unless the node stops. If it is false, the node asks again later. The loop's thread calls this, so it must be
+     * thread-safe and must not block.
      */
     default boolean reserveSnapshot() {
         return true;
     }
 
-    /** Pins the state as of the last applied entry. Must not take long. */
+    /** Captures the state as of the last applied entry, to be written later. It must return quickly. */
     PinnedSnapshot snapshot();
 
-    /** The same with what the snapshot will cover. The node calls only this method. */
+    /**
+     * Captures the state like {@link #snapshot()}, and also receives the snapshot's index, term and configuration. The
+     * node calls only this overload.
+     */
     default PinnedSnapshot snapshot(SnapshotMetadata metadata) {
         return snapshot();
     }
 
     /**
-     * The size of the files that the last written or restored snapshot has beside its data. Asked by the loop's thread, so it
-     * must be thread-safe and must not block.
+     * Returns the size of the files that belong to the last written or restored snapshot, in addition to its data
+     * stream. The loop's thread calls this, so it must be thread-safe and must not block.
      */
     default long snapshotFileBytes() {
         return 0;
     }
 
     /**
-     * Why not even a new snapshot could be sent, or null. Meanwhile the node warns with this text, leaves leadership to others
-     * if it can, and does not replace its newest snapshot after a failed transfer; a request that would reuse that one fails.
-     * Asked by the loop's thread, so it must be thread-safe and must not block.
+     * Returns why no snapshot, not even a new one, could be sent to another member, or null if there is no such fault.
+     * The loop's thread calls this, so it must be thread-safe and must not block.
+     *
+     * <p>While there is a fault, the node reports the text as a warning, and avoids leadership if it can. It does not
+     * replace its newest snapshot after a failed transfer, and a snapshot request that would reuse that snapshot fails.
      */
     default @Nullable String snapshotFault() {
         return null;
     }
 
-    /** Replaces the state by a snapshot's. An exception whose cause is a {@link StorageException} is reported as that. */
+    /**
+     * Replaces the state with that of a snapshot. If this throws an exception whose cause is a
+     * {@link StorageException}, the node reports that cause.
+     */
     void restore(SnapshotMetadata metadata, InputStream data) throws IOException;
 
-    /** Called once when the node has stopped, after all other calls of the applier. Must not throw. */
+    /** Called once after the node has stopped, as the applier's last call. It must not throw. */
     default void end() {}
 }

@@ -1,18 +1,18 @@
 package dev.coracle.node;
 
 /**
- * The environment failed: a disk error, a damaged file, a directory in use. The text says what happened and what to do
- * next. After it the store must not be used any more, and the node stops: nothing is retried on the file.
+ * A failure of the storage, such as a disk error, a damaged file or a directory that is already in use. The message
+ * says what happened and what to do next. The store must not be used afterwards, and the node stops without retrying.
  */
 public class StorageException extends Exception {
     private static final long serialVersionUID = 1L;
 
-    /** With what happened, and what to do. */
+    /** Creates an exception whose message says what happened and what to do next. */
     public StorageException(String message) {
         super(message);
     }
 
-    /** With what happened, what to do, and what the system said. */
+    /** Creates an exception with the underlying error, and a message that says what happened and what to do next. */
     public StorageException(String message, Throwable cause) {
         super(message, cause);
     }

@@ -1,129 +1,135 @@
 package dev.coracle.node;
 
 /**
- * Hears what takes a node its time, for metrics: syncs, segments, reads, snapshots, commits, the state machine. Every method
+ * Receives the events and timings of a node's log, snapshots, replication and state machine, for metrics. Every method
  * does nothing by default.
  *
- * <p>Each is called by the thread that did it, as soon as it is done: the storage writer, the log's housekeeping, the
- * entry reader, the snapshot writer, the applier or the loop, of which several may call at once. That thread waits, so
- * an implementation must return at once, and must not throw: what it throws stops a bare node, while the framework logs it.
- * The node allocates nothing for these calls.
+ * <p>Each method is called on the thread that did the work, so several calls may run concurrently. An implementation
+ * must return quickly and must not throw. An exception stops a plain {@link RaftNode}, whereas the framework catches
+ * and logs it. The node allocates nothing for these calls.
  *
- * <p>Durations are in nanoseconds of the {@link Clock} that was handed in with the observer; sizes are in bytes.
+ * <p>Durations are in nanoseconds, measured by the {@link Clock} that was configured with the observer. Sizes are in
+ * bytes.
  */
 public interface StorageObserver {
-    /** Hears nothing. */
+    /** An observer that ignores all events. */
     StorageObserver NONE = new StorageObserver() {};
 
     /**
-     * A segment of the log was synced.
+     * Called after a segment file of the log was synced.
      *
-     * @param nanos how long the system took
-     * @param bytes what was written to it since its last sync
-     * @param records the records that these bytes are, those of a segment's head included
+     * @param nanos the duration of the sync
+     * @param bytes the bytes written to the segment since its previous sync
+     * @param records the number of records in those bytes, including those of a segment's header
      */
     default void onSync(long nanos, long bytes, long records) {}
 
     /**
-     * The next segment was begun, and its head synced, which is told before.
+     * Called after the log has switched to a new segment file. The sync of the new segment's header is reported first,
+     * to {@link #onSync}.
      *
-     * @param nanos how long that took in all, while appends waited
-     * @param segments how many there are now that may still be needed
+     * @param nanos the duration of the switch, during which appends had to wait
+     * @param segments the number of segments that may still be needed
      */
     default void onSegmentCut(long nanos, int segments) {}
 
-    /** A segment was filled with zeros and is ready to be begun. */
+    /** Called after a new segment file was filled with zeros, ready for the log to switch to it. */
     default void onSegmentPrepared() {}
 
-    /** A segment that is not needed any more was deleted. */
+    /** Called after an obsolete segment file was deleted. */
     default void onSegmentPurged() {}
 
     /**
-     * Stored entries were asked for and were in memory.
+     * Called when requested log entries were found in the in-memory cache.
      *
-     * @param entries how many were handed out
+     * @param entries the number of entries returned
      */
     default void onCacheHit(int entries) {}
 
-    /** Stored entries were asked for, for a follower or to be applied, and the first of them was not in memory. */
+    /**
+     * Called when log entries were requested for a follower or the state machine, and the first of them was not in the
+     * in-memory cache.
+     */
     default void onCacheMiss() {}
 
     /**
-     * Entries were read from the disk, as each cache miss has it done.
+     * Called after log entries were read from disk because of a cache miss.
      *
-     * @param nanos how long it took
-     * @param bytes their encoded sizes
-     * @param entries how many were found
+     * @param nanos the duration of the read
+     * @param bytes the encoded size of the entries
+     * @param entries the number of entries read
      */
     default void onRead(long nanos, long bytes, int entries) {}
 
     /**
-     * A snapshot of this node was written and is durable, or could not be written.
+     * Called after this node has written a snapshot durably, or has failed to.
      *
-     * @param nanos how long it took, the state machine's part included
-     * @param bytes what the state machine wrote
-     * @param failed whether there is no such snapshot now
+     * @param nanos the duration, including the time spent in the state machine
+     * @param bytes the size of the data that the state machine wrote
+     * @param failed whether the snapshot could not be written
      */
     default void onSnapshotWritten(long nanos, long bytes, boolean failed) {}
 
     /**
-     * The state machine was restored from a snapshot.
+     * Called after the state machine was restored from a snapshot.
      *
-     * @param nanos how long it took, the state machine's part included
+     * @param nanos the duration, including the time spent in the state machine
      * @param bytes the size of the snapshot's data
      */
     default void onSnapshotRestored(long nanos, long bytes) {}
 
     /**
-     * Old snapshots were deleted, if there were any.
+     * Called after each purge of old snapshots, even if none was deleted.
      *
-     * @param nanos how long it took
+     * @param nanos the duration of the purge
      */
     default void onSnapshotsPurged(long nanos) {}
 
     /**
-     * A leader's proposals were committed. Called once for all that were committed together.
+     * Called once for each batch of this node's proposals that was committed.
      *
-     * @param nanos how long the oldest of them took, from its arrival at the leader
+     * @param nanos the time from the arrival of the batch's oldest proposal at the leader to its commit
      */
     default void onCommitted(long nanos) {}
 
     /**
-     * The state machine has applied committed entries.
+     * Called after the state machine has applied a batch of committed entries.
      *
-     * @param nanos how long it took for all of them
-     * @param entries how many they were
+     * @param nanos the duration for the whole batch
+     * @param entries the number of entries in the batch
      */
     default void onApplied(long nanos, int entries) {}
 
     /**
-     * A snapshot that this leader sent to another member is stored there, or did not arrive.
+     * Called when a snapshot transfer from this leader to another member has ended.
      *
-     * @param to the other member
-     * @param failed whether it did not arrive; the leader tries again
+     * @param to the receiving member
+     * @param failed false if the member has stored the snapshot; true if the transfer failed, in which case the leader
+     *     tries again
      */
     default void onSnapshotSent(long to, boolean failed) {}
 
     /**
-     * A leader's snapshot has arrived, and replaces the log.
+     * Called when a snapshot from the leader has arrived and replaces this node's log.
      *
      * @param from the leader
      */
     default void onSnapshotReceived(long from) {}
 
     /**
-     * A member has acknowledged entries of this leader. One append per member is timed at a time.
+     * Called on the leader when a member has acknowledged a timed append. Only one append to each member is timed at
+     * once.
      *
-     * @param nanos the round trip, including the member's sync
+     * @param nanos the round-trip time, including the member's sync
      */
     default void onReplicated(long to, long nanos) {}
 
-    /** The transport has dropped messages to a member. It may report a whole outage only once. */
+    /** Called when the transport has dropped messages to a member. A transport may report a whole outage only once. */
     default void onSendFailed(long to) {}
 
     /**
-     * A member has become {@linkplain Vitals#silentPeers silent}, or answers again. Only a leader notices that, and it starts
-     * afresh in each term.
+     * Called on the leader when a member becomes {@linkplain Vitals#silentPeers silent}, or answers again. The tracking
+     * restarts in each term.
      */
     default void onPeerSilent(long peer, boolean silent) {}
 }

@@ -8,13 +8,16 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The terms of a log, from a base on: terms never fall and change seldom, so the first index of each says all. Memory
- * grows with the number of terms, not of entries.
+ * Maps the indexes of a log to their terms. Terms change rarely and never decrease, so only the first index of each
+ * term is stored. Memory use grows with the number of terms, not of entries.
  */
 public final class TermIndex {
     private static final int FIRST_CAPACITY = 8;
 
-    /** Run {@code i} reaches from {@code starts[i]} to before {@code starts[i + 1]}, the last one to the last index. */
+    /**
+     * The first index of each run of entries with equal terms. A run ends where the next one starts, and the last run
+     * ends at {@code lastIndex}.
+     */
     private long[] starts = new long[FIRST_CAPACITY];
 
     private long[] terms = new long[FIRST_CAPACITY];
@@ -22,7 +25,11 @@ public final class TermIndex {
     private int runs;
     private long lastIndex;
 
-    /** A log that has nothing but a base: the entry before its first, or 0/0. */
+    /**
+     * Creates the index of an empty log.
+     *
+     * @param base the id of the entry before the log's first one, or term 0 and index 0 for a new log
+     */
     public TermIndex(EntryId base) {
         starts[0] = base.index();
         terms[0] = base.term();
@@ -30,17 +37,17 @@ public final class TermIndex {
         lastIndex = base.index();
     }
 
-    /** The lowest index whose term is known. */
+    /** Returns the lowest index whose term is known. */
     public long baseIndex() {
         return starts[0];
     }
 
-    /** The highest. */
+    /** Returns the highest index whose term is known. */
     public long lastIndex() {
         return lastIndex;
     }
 
-    /** The term at an index from the base on. */
+    /** Returns the term at an index, which must lie between {@link #baseIndex} and {@link #lastIndex}. */
     public long term(long index) {
         Check.that(
                 index >= starts[0] && index <= lastIndex,
@@ -53,14 +60,14 @@ public final class TermIndex {
 
     private int runOf(long index) {
         if (index >= starts[runs - 1]) {
-            // Nearly always it is the newest term that is asked for.
+            // Fast path: nearly all lookups are for the newest term.
             return runs - 1;
         }
         int found = Arrays.binarySearch(starts, 0, runs, index);
         return found >= 0 ? found : -found - 2;
     }
 
-    /** Takes the next entry, in place of all that are there from it on. */
+    /** Records the term of an appended entry, and discards any existing entries at or after its index. */
     public void append(long index, long term) {
         Check.that(
                 index > starts[0] && index <= lastIndex + 1,
@@ -84,8 +91,8 @@ public final class TermIndex {
     }
 
     /**
-     * Checks that entries continue this log, or replace an end of it: their indexes follow each other and their terms do
-     * not fall.
+     * Checks that the entries can be appended to this log, possibly replacing a suffix of it. Their indexes must be
+     * consecutive, and their terms must not decrease.
      */
     public void requireContinuation(List<Entry> entries) {
         for (int i = 0; i < entries.size(); i++) {
@@ -109,12 +116,12 @@ public final class TermIndex {
         }
     }
 
-    /** Tells whether the log has, or begins behind, the entry with an id. */
+    /** Tells whether the log contains the entry with this id, or starts directly after that entry. */
     public boolean holds(EntryId id) {
         return id.index() >= starts[0] && id.index() <= lastIndex && term(id.index()) == id.term();
     }
 
-    /** Forgets what is before an index, which becomes the base. */
+    /** Discards the terms before {@code index}, which becomes the new {@link #baseIndex}. */
     public void compact(long index) {
         if (index <= starts[0]) {
             return;
@@ -127,7 +134,7 @@ public final class TermIndex {
         starts[0] = index;
     }
 
-    /** The id of the base, then the first of each term behind it. */
+    /** Returns the id of the entry at {@link #baseIndex}, followed by the id of the first entry of each later term. */
     public List<EntryId> toList() {
         List<EntryId> list = new ArrayList<>(runs);
         for (int i = 0; i < runs; i++) {
@@ -136,7 +143,7 @@ public final class TermIndex {
         return list;
     }
 
-    /** The id of a snapshot that the log goes on behind, then the first of each term behind it. */
+    /** Returns the snapshot's id, followed by the id of the first entry of each term that starts after the snapshot. */
     public List<EntryId> listBehind(EntryId snapshot) {
         List<EntryId> list = toList();
         list.removeIf(first -> first.index() <= snapshot.index());
@@ -144,7 +151,7 @@ public final class TermIndex {
         return list;
     }
 
-    /** What {@link #toList} and {@link #lastIndex} tell, made an index again. */
+    /** Rebuilds a term index from the results of {@link #toList} and {@link #lastIndex}. */
     public static TermIndex of(List<EntryId> list, long lastIndex) {
         TermIndex index = new TermIndex(list.get(0));
         for (EntryId first : list.subList(1, list.size())) {

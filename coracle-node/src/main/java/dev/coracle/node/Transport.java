@@ -4,30 +4,33 @@ import dev.coracle.raft.Message;
 import java.util.List;
 
 /**
- * Carries messages between nodes. It may lose, delay, duplicate and reorder them; it never blocks its caller and never
- * grows without bound: what cannot be queued is dropped and reported as unreachable.
+ * Carries messages between nodes. A transport may lose, delay, duplicate and reorder messages. It never blocks its
+ * caller, and its queues are bounded: a message that cannot be queued is dropped, and its peer is reported as
+ * unreachable.
  *
- * <p>A {@link Message.InstallSnapshot} is sent together with the data of that snapshot, read from the sender's
- * {@link SnapshotStore}; the receiver stores the data durably before the message is handed in. How it ended is reported.
- * The message of a stored snapshot must be handed in even if its sender has gone: the node then records or deletes it.
+ * <p>A {@link Message.InstallSnapshot} is sent together with the snapshot's data from the sender's
+ * {@link SnapshotStore}. The receiving transport stores the data durably before it delivers the message, and the
+ * sending transport reports the outcome. Once the data is stored, the message must be delivered even if the sender is
+ * gone, so that the node can record or delete the snapshot.
  */
 public interface Transport extends AutoCloseable {
     /**
-     * Where a transport hands in what it gets. Any thread may call, and nothing blocks; the node may do some of its work on
-     * that thread.
+     * Receives the messages and reports that a transport has for a node. Any thread may call these methods. They never
+     * block, but the node may do some of its work on the calling thread.
      */
     interface Inbound {
         /**
-         * A message for a group, its sender and receiver already checked against the connection.
+         * Delivers a message. The transport must already have checked its sender and receiver against the connection.
          *
-         * @return false if the node's queue is full; the message was not taken, and the transport should pause reading
+         * @return false if the node's queue is full; the message was not accepted, and the transport should pause
+         *     reading
          */
         boolean offer(long group, Message message);
 
         /**
-         * The same for messages that arrived together, in their order; the node looks at them together.
+         * Delivers several messages that arrived together, in order, so that the node can handle them as one batch.
          *
-         * @return how many were taken, from the first on
+         * @return the number of messages accepted, counted from the start of the list
          */
         default int offer(long group, List<Message> messages) {
             int count = 0;
@@ -37,56 +40,64 @@ public interface Transport extends AutoCloseable {
             return count;
         }
 
-        /** A note that its sender's node gave along: see {@link Transport#sendNote}. May get lost. */
+        /** Delivers a note that a peer sent with {@link Transport#sendNote}. The node may drop the note. */
         default void offerNote(long group, long from, byte[] note) {}
 
-        /** Messages to a peer could not be delivered. */
+        /** Reports that messages to a peer could not be delivered. */
         void unreachable(long group, long peer);
 
         /**
-         * A working connection to a peer has closed, and a new one was refused: its process has probably ended. Reported once
-         * for each such connection. It is a hint for {@link NodeConfig.Builder#fastFailover}, and may be wrong or missing.
+         * Reports that a working connection to a peer has closed and a new one was refused, so the peer's process has
+         * probably ended. A transport reports this once for each such connection. It is only a hint for
+         * {@link NodeConfig.Builder#fastFailover}, and may be wrong or missing.
          */
         default void connectionRefused(long group, long peer) {}
 
-        /** How sending a snapshot to a peer ended. */
+        /** Reports that a snapshot transfer to a peer has succeeded or failed. */
         void snapshotStatus(long group, long peer, boolean failed);
     }
 
-    /** Begins to receive. Called once. */
+    /** Starts delivering received messages to {@code inbound}. Called once. */
     void start(Inbound inbound);
 
-    /** Queues a message for its receiver. Called by the loop only. */
+    /** Queues a message for its receiver. Only the node's loop calls this. */
     void send(long group, Message message);
 
     /**
-     * Queues a note for a peer, which travels with the messages of this wake-up: see {@link HeartbeatNotes}. It may get lost
-     * as any message; a transport whose protocol is somebody else's, which has no place for it, drops it. Called by the loop
-     * only.
+     * Queues a {@linkplain HeartbeatNotes heartbeat note}, to be sent to a peer with the next {@link #flush}. Like any
+     * message, a note may be lost. A transport whose protocol has no place for notes drops them. Only the node's loop
+     * calls this.
      */
     default void sendNote(long group, long peer, byte[] note) {}
 
     /**
-     * Breaks off the snapshots that are being sent, since the node no longer leads and their receivers would ignore them. Each
-     * is reported as failed. Called by the loop only.
+     * Cancels all outgoing snapshot transfers and reports each as failed. The node no longer leads, so the receivers
+     * would ignore the snapshots. Only the node's loop calls this.
      */
     default void cancelSnapshots(long group) {}
 
-    /** Ends a wake-up: everything queued since the last call leaves, one batch a peer. Called by the loop only. */
+    /**
+     * Sends everything that was queued since the last flush, as one batch for each peer. Only the node's loop calls
+     * this.
+     */
     void flush();
 
     /**
-     * Whether all whom it reaches take configuration changes of the newer form ({@link dev.coracle.raft.ConfChangeV2}).
-     * Where some may ignore them, as etcd's raftexample does, none is proposed: configurations would differ from then on.
+     * Tells whether all peers of this transport understand {@link dev.coracle.raft.ConfChangeV2}. If some may ignore
+     * that format, as etcd's raftexample does, the node never proposes it, because the members' configurations would
+     * diverge.
      */
     default boolean takesNewerChanges() {
         return true;
     }
 
-    /** Tells where a node is to be found, replacing what was known of it. Any thread may call. */
+    /** Sets a peer's address, replacing any earlier one. Any thread may call this. */
     void setPeer(long id, String address);
 
-    /** Forgets a node that was removed; it is told so if it calls. Any thread may call. */
+    /**
+     * Forgets a peer that was removed from the cluster. If that peer connects again, it is told of its removal. Any
+     * thread may call this.
+     */
     void removePeer(long id);
 
     @Override

@@ -13,7 +13,7 @@ import org.jctools.queues.atomic.SpscAtomicArrayQueue;
 import org.junit.jupiter.api.Test;
 
 class AgentRunnerTest {
-    /** So long that only a wake-up ends a sleep within the test's patience. */
+    /** A sleep so long that only a wake-up ends it before the test times out. */
     private static final long FOREVER_NANOS = TimeUnit.HOURS.toNanos(1);
 
     private static final long PATIENCE_SECONDS = 60;
@@ -36,7 +36,7 @@ class AgentRunnerTest {
         }
     }
 
-    /** Gives back to another agent what it gets. */
+    /** An agent that passes each item that it receives to another agent. */
     private static final class Player extends TestAgent {
         private final SpscAtomicArrayQueue<Integer> in = new SpscAtomicArrayQueue<>(4);
         private final CountDownLatch finished = new CountDownLatch(1);
@@ -156,7 +156,7 @@ class AgentRunnerTest {
     void aHelperRunsTheAgentItselfWhileItsThreadSleeps() {
         Counting agent = new Counting(1);
         try (AgentRunner runner = start(agent)) {
-            // Until its thread has fallen asleep the help is only a wake-up.
+            // Until the agent's thread has fallen asleep, help() only signals that thread.
             while (agent.lastWorker.get() != Thread.currentThread()) {
                 agent.given.incrementAndGet();
                 runner.help();

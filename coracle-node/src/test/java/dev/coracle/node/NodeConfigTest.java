@@ -3,10 +3,10 @@ package dev.coracle.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.coracle.node.internal.base.NodeSettings;
 import dev.coracle.raft.Bootstrap;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.ConfState;
-import dev.coracle.node.internal.base.NodeSettings;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;

@@ -4,27 +4,27 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** How much waits to be sent to one peer, and how much may. Any thread may call. */
+/** Counts and limits the messages and bytes that are queued for one peer. Thread-safe. */
 public final class Backlog {
     private final int maxMessages;
     private final long maxBytes;
     private final AtomicLong bytes = new AtomicLong();
     private final AtomicInteger messages = new AtomicInteger();
 
-    /** Whether messages are being dropped; that is reported when it begins and not again before it ended. */
+    /** Whether messages are being dropped. The flag ensures that each period of drops is reported only once. */
     private final AtomicBoolean dropping = new AtomicBoolean();
 
-    /** An empty one. */
+    /** Creates an empty backlog with the given limits. */
     public Backlog(int maxMessages, long maxBytes) {
         this.maxMessages = maxMessages;
         this.maxBytes = maxBytes;
     }
 
-    /** Takes the room for one message; false if there is none. */
+    /** Reserves room for a message of {@code size} bytes, and returns false if the backlog is full. */
     public boolean reserve(int size) {
         long allBytes = bytes.addAndGet(size);
         int allMessages = messages.incrementAndGet();
-        // One message alone passes whatever its size, so that a small limit cannot hold it up for ever.
+        // An empty backlog accepts a message of any size, so that a small limit cannot block the message forever.
         if (allMessages <= maxMessages && (allBytes <= maxBytes || allBytes == size)) {
             return true;
         }
@@ -32,18 +32,21 @@ public final class Backlog {
         return false;
     }
 
-    /** Gives the room of one message back. */
+    /** Releases the room that {@link #reserve} took for a message of {@code size} bytes. */
     public void release(int size) {
         bytes.addAndGet(-size);
         messages.decrementAndGet();
     }
 
-    /** Notes that a message was dropped, and returns whether that is news. */
+    /**
+     * Records a dropped message. Returns true for the first drop since {@link #caughtUp}, which the caller should
+     * report.
+     */
     public boolean drop() {
         return dropping.compareAndSet(false, true);
     }
 
-    /** Notes that everything has left: the next drop is news. */
+    /** Records that all queued messages were sent, so that the next drop is reported again. */
     public void caughtUp() {
         dropping.set(false);
     }

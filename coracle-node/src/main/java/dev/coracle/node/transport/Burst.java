@@ -13,19 +13,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A thread's work on a batch of requests or replies. Each item is queued for the next stage and then flushed: a thread is
- * woken, or a socket is written to. Within a burst the flushes wait for its end, so that the whole batch shares one.
+ * Lets a batch of requests or replies share one flush. Normally each item is queued for the next stage and then
+ * flushed, by waking a thread or writing to a socket. While a thread runs a burst, its flushes are deferred until the
+ * burst ends.
  *
- * <p>Application code runs between the items, and may be slow or block. A timer therefore runs the flushes that have
- * waited for one to two milliseconds. All members of a process share it, and its thread ends when it is idle.
+ * <p>Application code runs between the items, and may be slow or block. A timer therefore runs any flush that has
+ * waited for one to two milliseconds. All nodes in a process share the timer, whose thread ends when it is idle.
  */
 public final class Burst {
-    /** Passes queued items on. It runs once however often it is deferred, and must not block. */
+    /**
+     * An action that passes queued items to the next stage. It runs once even if it was deferred many times, and must
+     * not block.
+     */
     public interface Flush {
-        /** Called on any thread, which may hold locks of the application. */
+        /** Passes the queued items on. It may be called on any thread, including one that holds application locks. */
         void flush();
 
-        /** Called instead at the end of a burst, when its thread has nothing else to do. */
+        /**
+         * Called instead of {@link #flush} at the end of a burst, when the thread is free to do more of the work
+         * itself.
+         */
         default void flushAtEnd() {
             flush();
         }
@@ -42,16 +49,22 @@ public final class Burst {
 
     private static final ScheduledThreadPoolExecutor TIMER = newTimer();
 
-    /** Whether a tick is scheduled. Read after a burst is added to {@link #WAITING}, and cleared before that is read. */
+    /**
+     * Whether a timer tick is scheduled. To avoid a missed tick, a burst reads this flag after it joins
+     * {@link #WAITING}, and the timer clears the flag before it checks whether that set is empty.
+     */
     private static final AtomicBoolean TICKING = new AtomicBoolean();
 
-    /** Whether a burst has waited since the last tick. The timer then keeps ticking, which is cheaper than waking it. */
+    /**
+     * Whether any burst has deferred a flush since the last timer tick. If so, the timer keeps ticking, which is
+     * cheaper than restarting it.
+     */
     private static volatile boolean busy;
 
     // Guarded by this. The burst is in WAITING exactly while it has deferred flushes.
     private final Set<Flush> deferred = new LinkedHashSet<>();
 
-    /** How many ticks the oldest deferred flush has seen. */
+    /** The number of timer ticks since the oldest waiting flush was deferred. */
     private int ticks;
 
     private Burst() {}
@@ -63,7 +76,10 @@ public final class Burst {
         return timer;
     }
 
-    /** Runs the work on a batch of {@code items}, and then the flushes that it deferred. A single item defers nothing. */
+    /**
+     * Runs {@code work}, which handles a batch of {@code items} items, and then runs the flushes that it deferred.
+     * Nothing is deferred for a single item.
+     */
     public static void run(int items, Runnable work) {
         if (items <= 1 || CURRENT.get() != null) {
             work.run();
@@ -79,13 +95,19 @@ public final class Burst {
         }
     }
 
-    /** Defers a flush to the end of this thread's burst. Returns false if there is none; the caller then flushes itself. */
+    /**
+     * Defers a flush until this thread's burst ends. Returns false if the flush cannot be deferred, for example outside
+     * a burst; the caller must then flush by itself.
+     */
     public static boolean defer(Flush flush) {
         Burst burst = CURRENT.get();
         return burst != null && (!burst.add(flush) || startTimer());
     }
 
-    /** Runs what this thread has deferred. Called before it waits for a request, which may be among that. */
+    /**
+     * Runs the flushes that this thread has deferred. Call this before waiting for a request, which might otherwise not
+     * have been sent yet.
+     */
     public static void flushNow() {
         Burst burst = CURRENT.get();
         if (burst != null) {
@@ -93,7 +115,7 @@ public final class Burst {
         }
     }
 
-    /** Returns whether the burst begins to wait. */
+    /** Adds a deferred flush, and returns whether the burst had none before. */
     private synchronized boolean add(Flush flush) {
         boolean first = deferred.isEmpty();
         deferred.add(flush);
@@ -117,7 +139,7 @@ public final class Burst {
         return next;
     }
 
-    /** If one flush throws, the timer runs the others. */
+    /** Runs and removes all deferred flushes. If one throws, the rest stay queued for the timer. */
     private void drain(Consumer<Flush> how) {
         for (Flush next = take(); next != null; next = take()) {
             how.accept(next);
@@ -128,7 +150,7 @@ public final class Burst {
         return ++ticks;
     }
 
-    /** Returns false if no thread can be started for the timer. */
+    /** Ensures that a timer tick is scheduled. Returns false if the timer's thread cannot be started. */
     private static boolean startTimer() {
         busy = true;
         return scheduleTick();

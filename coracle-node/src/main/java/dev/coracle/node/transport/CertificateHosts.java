@@ -14,28 +14,32 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 
 /**
- * Compares host names with certificates. The JDK does that during a handshake, but refuses every certificate if the name
- * is not {@linkplain HostPort#hasStandardHost standard}. For such a name a transport takes the comparison over. The
- * trust manager still checks everything else.
+ * Checks host names against TLS certificates. The JDK does this during a handshake, but rejects every certificate if
+ * the host name is not {@linkplain HostPort#hasStandardHost standard}, for example because it has an underscore. For
+ * such names a transport uses this class instead. The trust manager still does all other checks.
  */
 public final class CertificateHosts {
-    /** The type of a DNS name among the alternative names (RFC 5280 §4.2.1.6). */
+    /** The code for a DNS name in a certificate's subject alternative names (RFC 5280 §4.2.1.6). */
     private static final Integer DNS_NAME = 2;
 
-    /** Skips whole attributes, so that an escaped comma in another one's value is not taken for a separator. */
+    /**
+     * Finds the common name in a certificate's subject. The pattern skips whole attributes, so that an escaped comma in
+     * a value is not mistaken for a separator.
+     */
     private static final Pattern COMMON_NAME = Pattern.compile("(?:(?:[^,+\\\\]|\\\\.)*+[,+])*?CN=([^,+]+)");
 
     private CertificateHosts() {}
 
     /**
-     * Turns off an engine's own comparison, before it has received the server's certificate.
+     * Turns off an engine's host name verification. This must happen before the engine receives the server's
+     * certificate.
      *
-     * @return whether it was on; the caller must then {@link #verify} the session before it sends anything
+     * @return whether verification was on; if so, the caller must {@link #verify} the session before it sends any data
      */
     public static boolean takeOver(SSLEngine engine) {
         SSLParameters parameters = engine.getSSLParameters();
         String algorithm = parameters.getEndpointIdentificationAlgorithm();
-        // Null would leave it unchanged in some JDKs.
+        // An empty string turns verification off. Some JDKs would ignore null.
         parameters.setEndpointIdentificationAlgorithm("");
         engine.setSSLParameters(parameters);
         return algorithm != null && !algorithm.isEmpty();
@@ -58,7 +62,10 @@ public final class CertificateHosts {
         throw failure;
     }
 
-    /** Whether a certificate is valid for a host name. As in the JDK, the common name counts if there is no DNS name. */
+    /**
+     * Tells whether a certificate is valid for a host name. As in the JDK, the common name is used only if the
+     * certificate has no DNS name.
+     */
     public static boolean serves(X509Certificate certificate, String host) {
         Collection<List<?>> alternatives;
         try {
@@ -80,7 +87,10 @@ public final class CertificateHosts {
         return names.stream().anyMatch(name -> matches(name, host));
     }
 
-    /** Whether a certificate's name matches a host name: exactly, or by a wildcard label (RFC 6125 §6.4.3). */
+    /**
+     * Tells whether a name from a certificate matches a host name, exactly or through a wildcard label (RFC 6125
+     * §6.4.3).
+     */
     public static boolean matches(String name, String host) {
         String relative = host.endsWith(".") ? host.substring(0, host.length() - 1) : host;
         int dot = relative.indexOf('.');

@@ -3,31 +3,34 @@ package dev.coracle.node.transport;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** Checks of a transport's configuration: an {@link IllegalArgumentException} names the field, its value and the rule. */
+/**
+ * Validates a transport's settings. A failed check throws an {@link IllegalArgumentException} that names the setting,
+ * its value and the rule.
+ */
 public final class Checks {
     private Checks() {}
 
-    /** Checks that a value was given. */
+    /** Checks that a required setting is not null. */
     public static void present(@Nullable Object value, String field) {
         if (value == null) {
             throw new IllegalArgumentException(field + " must be given");
         }
     }
 
-    /** Checks a value by any rule. */
+    /** Throws an exception that names the setting, its value and the rule, unless {@code holds} is true. */
     public static void require(boolean holds, String field, Object value, String rule) {
         if (!holds) {
             throw new IllegalArgumentException(field + " " + value + " " + rule);
         }
     }
 
-    /** Returns a number if it is more than 0. */
+    /** Checks that a number is positive, and returns it. */
     public static int positive(int value, String field) {
         require(value > 0, field, value, "must be more than 0");
         return value;
     }
 
-    /** Returns a time if it is more than 0 and at most a day. */
+    /** Checks that a duration is positive and at most one day, and returns it. */
     public static Duration positive(Duration value, String field) {
         require(!value.isZero() && !value.isNegative(), field, value, "must be more than 0");
         require(value.compareTo(Duration.ofDays(1)) <= 0, field, value, "must be at most a day");

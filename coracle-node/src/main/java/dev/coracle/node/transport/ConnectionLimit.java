@@ -7,22 +7,28 @@ import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which connections a port keeps. Thread-safe.
+ * Limits the number of connections to a listening port, and decides which ones to evict. Thread-safe.
  *
- * <p>The ports of a process together take about half of the file descriptors that nothing else uses. Clients get two
- * thirds of a port's limit. A member cannot be recognized before its connection is accepted, so a full port continues to
- * accept, and evicts a connection that was admitted neither as a client's nor as a member's.
+ * <p>All ports of a process together use about half of the otherwise free file descriptors. Clients get two thirds of a
+ * port's limit. A cluster member cannot be recognized until its connection is accepted. So a full port keeps accepting,
+ * and evicts a connection that has not been admitted as a client or a member.
  */
 public final class ConnectionLimit implements AutoCloseable {
-    /** Static because file descriptors belong to the process. */
+    /** The number of open ports. It is static because all ports share the file descriptors of the process. */
     private static final AtomicInteger OPEN_PORTS = new AtomicInteger();
 
-    /** Members and candidates each have a sixth of the limit, and at least this many places. */
+    /**
+     * Connections of members may use a sixth of the limit, but at least this many. The next constant is the same
+     * minimum for connections that are not yet admitted.
+     */
     private static final int MIN_MEMBERS = 32;
 
     private static final int MIN_CANDIDATES = 8;
 
-    /** Fewer candidates than this would evict each other before any of them is admitted. */
+    /**
+     * Eviction needs at least this many unadmitted connections. With fewer, new connections would evict each other
+     * before any is admitted.
+     */
     private static final int MIN_TO_EVICT = 3;
 
     private static final int MAX_CLOSING = 8;
@@ -31,8 +37,9 @@ public final class ConnectionLimit implements AutoCloseable {
     private final IntSupplier freeFiles;
     private final AtomicInteger openPorts;
 
-    // Guarded by this. Each open connection is in exactly one set, oldest first. The first three hold the candidates
-    // for eviction. The largest of those loses one, so that a flood of one kind does not displace the other kinds.
+    // Guarded by this. Each open connection is in exactly one set, oldest first. The first three sets hold the
+    // unadmitted connections, which may be evicted. The victim comes from the largest of the three, so that a flood of
+    // one kind does not displace the other kinds.
     private final Set<Place> silent = new LinkedHashSet<>();
     private final Set<Place> speaking = new LinkedHashSet<>();
     private final Set<Place> refused = new LinkedHashSet<>();
@@ -43,7 +50,10 @@ public final class ConnectionLimit implements AutoCloseable {
     private int limit;
     private int usesUntilMeasurement;
 
-    /** The limit of a new port, which keeps at most {@code maxConnections} however many files it could open. */
+    /**
+     * Creates the limit for a new port. The port keeps at most {@code maxConnections} connections, even if more file
+     * descriptors are free.
+     */
     public ConnectionLimit(int maxConnections) {
         this(maxConnections, OpenFiles::free, OPEN_PORTS);
     }
@@ -62,10 +72,10 @@ public final class ConnectionLimit implements AutoCloseable {
     }
 
     /**
-     * Registers a new connection.
+     * Registers a new connection, and evicts another one if necessary.
      *
-     * @param evict closes it without blocking
-     * @return its place, or null if it must be closed at once
+     * @param evict closes the new connection, without blocking, if it is evicted later
+     * @return the connection's slot, or null if the connection must be closed at once
      */
     public @Nullable Place accept(Runnable evict) {
         Place place = new Place(evict);
@@ -87,16 +97,19 @@ public final class ConnectionLimit implements AutoCloseable {
         return place;
     }
 
-    /** Leaves this port's share to the other ports. To be called once. */
+    /** Returns this port's share of the file descriptors to the other ports. Call this only once. */
     @Override
     public void close() {
         openPorts.decrementAndGet();
     }
 
-    /** Follows what the rest of the process opens and closes. Counting is expensive, so most calls skip it. */
+    /**
+     * Recomputes the limit from the number of free file descriptors. Counting them is expensive, so most calls do
+     * nothing.
+     */
     private void measure() {
         if (--usesUntilMeasurement < 0) {
-            // If all n ports are full, each has 1/(2n) of the descriptors.
+            // When all n ports are full, this formula gives each of them 1/(2n) of the descriptors.
             long share = ((long) freeFiles.getAsInt() + held()) / (openPorts.get() + 1);
             limit = (int) Math.min(maxConnections, share);
             usesUntilMeasurement = limit / 16;
@@ -115,19 +128,19 @@ public final class ConnectionLimit implements AutoCloseable {
         return first.size() >= second.size() ? first : second;
     }
 
-    /** The place of one connection. */
-    @SuppressWarnings("ReferenceEquality") // The sets stand for states.
+    /** The slot of one accepted connection, through which the port reports the connection's progress. */
+    @SuppressWarnings("ReferenceEquality") // Each set represents a state, so sets are compared by identity.
     public final class Place {
         private final Runnable evict;
 
-        /** The set that holds it; null once it is released. Written under the lock. */
+        /** The set that contains this connection, or null after {@link #release}. Written only under the lock. */
         private volatile @Nullable Set<Place> state;
 
         private Place(Runnable evict) {
             this.evict = evict;
         }
 
-        /** Notes that the other side has begun to speak the port's protocol. */
+        /** Records that the remote side has started to speak the port's protocol. */
         public void spoke() {
             synchronized (ConnectionLimit.this) {
                 if (state == silent) {
@@ -137,7 +150,8 @@ public final class ConnectionLimit implements AutoCloseable {
         }
 
         /**
-         * Protects a client's connection from eviction, if there is room, and tells whether its request is to be served.
+         * Admits the connection as a client's if there is room, which protects it from eviction. Returns whether the
+         * client's request should be served.
          *
          * @param essential whether the request is served even without room, like that of a node that wants to join
          */
@@ -155,7 +169,10 @@ public final class ConnectionLimit implements AutoCloseable {
             }
         }
 
-        /** Protects a member's connection from eviction, if there is room. It is to be served in any case. */
+        /**
+         * Admits the connection as a cluster member's if there is room, which protects it from eviction. A member is
+         * served either way.
+         */
         public void admitMember() {
             if (state != members) {
                 synchronized (ConnectionLimit.this) {
@@ -166,7 +183,7 @@ public final class ConnectionLimit implements AutoCloseable {
             }
         }
 
-        /** Notes that the connection is closed. */
+        /** Frees the slot after the connection has closed. */
         public void release() {
             synchronized (ConnectionLimit.this) {
                 moveTo(null);

@@ -7,13 +7,13 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Threads of a transport: daemons with telling names. */
+/** Creates named daemon threads for the transports. */
 public final class DaemonThreads {
     private static final long IDLE_SECONDS = 10;
 
     private DaemonThreads() {}
 
-    /** Makes threads that are called {@code name} and a number. */
+    /** Returns a factory of daemon threads whose names are {@code name} followed by a number. */
     public static ThreadFactory named(String name) {
         AtomicInteger number = new AtomicInteger();
         return task -> {
@@ -24,8 +24,9 @@ public final class DaemonThreads {
     }
 
     /**
-     * Makes threads that serve all users of this class loader, and may outlive the one that causes their start. They
-     * inherit nothing that would keep that user's class loader. They must end when they are idle, or would keep this one.
+     * Returns a factory of daemon threads that are shared by all users of this library, and may outlive the caller that
+     * starts them. The threads inherit nothing that would keep the caller's class loader alive. They must end when
+     * idle, or they would keep this library's class loader alive.
      */
     public static ThreadFactory shared(String name) {
         AtomicInteger number = new AtomicInteger();
@@ -41,15 +42,18 @@ public final class DaemonThreads {
         });
     }
 
-    /** Before Java 24, a new thread keeps the class loaders of all code on its creator's stack. */
+    /**
+     * Creates a thread that does not refer to its creator's callers. Before Java 24, a new thread otherwise keeps the
+     * class loaders of all code on the creator's stack alive.
+     */
     @SuppressWarnings("removal")
     private static Thread withoutCallers(PrivilegedAction<Thread> create) {
         return Runtime.version().feature() < 24 ? java.security.AccessController.doPrivileged(create) : create.run();
     }
 
     /**
-     * A few threads that end when there is nothing to do. What waits for them is bounded by the limits of its callers. After
-     * the pool's end the callers run their tasks themselves: somebody may wait for what a late one completes.
+     * Returns a pool whose threads end when idle. Its queue is unbounded, so callers must limit what they submit. After
+     * shutdown, a task runs on the submitting thread, because another thread may be waiting for its result.
      */
     public static ThreadPoolExecutor pool(String name, int threads) {
         ThreadPoolExecutor pool = new ThreadPoolExecutor(

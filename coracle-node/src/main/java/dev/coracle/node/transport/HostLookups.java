@@ -12,27 +12,33 @@ import java.util.concurrent.ThreadFactory;
 import java.util.function.Function;
 
 /**
- * Looks up host names. A look-up cannot be interrupted and may take minutes, so each has a thread of its own, and all who
- * ask for the same name meanwhile share it. Thread-safe.
+ * Resolves host names without blocking the caller. A DNS lookup cannot be interrupted and may take minutes, so each one
+ * gets its own thread. Concurrent requests for the same name share one lookup. Thread-safe.
  */
 public final class HostLookups {
-    /** Asks the JVM, whose cache of names belongs to the process as well. */
+    /** The instance that uses the JVM's resolver. It is shared by the whole process, like the JVM's DNS cache. */
     public static final HostLookups SYSTEM = new HostLookups(HostLookups::askSystem);
 
-    /** While this many names are being looked up, further ones count as unknown. */
+    /** The maximum number of concurrent lookups. Beyond it, further names are reported as unknown. */
     private static final int MAX_LOOKUPS = 256;
 
     private final ThreadFactory threads = DaemonThreads.shared("coracle-name");
     private final Function<String, List<InetAddress>> nameServer;
 
-    /** Guarded by this. A name is a key exactly while a thread looks it up. */
+    /**
+     * The futures that wait for each host name. A name is in the map exactly while a thread looks it up. Guarded by
+     * this.
+     */
     private final Map<String, List<CompletableFuture<List<InetAddress>>>> waiting = new HashMap<>();
 
     HostLookups(Function<String, List<InetAddress>> nameServer) {
         this.nameServer = nameServer;
     }
 
-    /** The addresses of a host; none if it is unknown. Does not block. A caller that gives up cancels the future. */
+    /**
+     * Returns a future for a host's addresses, which are empty if the host is unknown. A caller that stops waiting
+     * should cancel the future.
+     */
     public synchronized CompletableFuture<List<InetAddress>> find(String host) {
         var futures = waiting.get(host);
         if (futures == null) {

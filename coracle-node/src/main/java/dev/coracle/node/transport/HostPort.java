@@ -7,35 +7,38 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * An address, written {@code host:port}; an IPv6 address stands in brackets.
+ * A network address of the form {@code host:port}. An IPv6 address is written in brackets.
  *
- * @param host a name or an IP address, without brackets; it is not looked up
- * @param port from 0 to 65535
+ * @param host a host name or an IP address, without brackets; it is not resolved
+ * @param port the port, from 0 to 65535
  */
 public record HostPort(String host, int port) {
-    /** The highest port. */
+    /** The highest valid port number. */
     public static final int MOST_PORT = 65_535;
 
-    /** The longest name that there is, and a port. */
+    /** The length of the longest DNS name plus a colon and a port. */
     private static final int MAX_CHARACTERS = 259;
 
     private static final List<String> WILDCARDS = List.of("0.0.0.0", "::", "0:0:0:0:0:0:0:0");
 
-    /** Names that resolvers know, although RFC 1123 does not allow all of them. Docker Compose makes such names. */
+    /**
+     * Matches host names that resolvers accept, including some that RFC 1123 forbids. Docker Compose, for example,
+     * creates names with underscores.
+     */
     private static final Pattern NAME = Pattern.compile("[\\w.-]+");
 
     /**
-     * Reads an address.
+     * Parses an address of the form {@code host:port}.
      *
-     * @param field what the address is, for the exception
-     * @throws IllegalArgumentException if it is none
+     * @param field the name of the setting, for the exception's message
+     * @throws IllegalArgumentException if the address is malformed
      */
     public static HostPort parse(String address, String field) {
         if (address.length() > MAX_CHARACTERS) {
             throw new IllegalArgumentException(
                     field + " of " + address.length() + " characters must have at most " + MAX_CHARACTERS);
         }
-        // Addresses are written into files by lines, and into URLs.
+        // Addresses are written into line-based files and into URLs, where these characters would change the meaning.
         if (address.chars()
                 .anyMatch(c -> Character.isWhitespace(c) || Character.isISOControl(c) || c == '/' || c == '@')) {
             throw new IllegalArgumentException(field + " \"" + address.replaceAll("\\p{Cntrl}", "?")
@@ -52,7 +55,7 @@ public record HostPort(String host, int port) {
             throw new IllegalArgumentException(field + " " + address + " must be host:port");
         }
         String digits = address.substring(colon + 1);
-        // Five digits fit into an int; parseInt alone would take a sign.
+        // Five digits cannot overflow an int. The digits are checked here because parseInt would also accept a sign.
         boolean number =
                 digits.length() <= 5 && !digits.isEmpty() && digits.chars().allMatch(c -> c >= '0' && c <= '9');
         int port = number ? Integer.parseInt(digits) : -1;
@@ -62,7 +65,7 @@ public record HostPort(String host, int port) {
         return new HostPort(host, port);
     }
 
-    /** The address of a URL that is exactly {@code scheme://host:port}; empty for any other. */
+    /** Returns the address in a URL of exactly the form {@code scheme://host:port}, or empty for any other URL. */
     public static Optional<HostPort> ofUrl(URI url) {
         try {
             HostPort address = parse(String.valueOf(url.getRawAuthority()), "URL");
@@ -75,12 +78,15 @@ public record HostPort(String host, int port) {
         }
     }
 
-    /** Whether the host stands for every address of the machine, as {@code 0.0.0.0} does. */
+    /** Tells whether the host is a wildcard such as {@code 0.0.0.0}, which stands for all addresses of the machine. */
     public boolean isWildcard() {
         return WILDCARDS.contains(host);
     }
 
-    /** Whether {@link URI}, and with it gRPC and the JDK's TLS, takes the host for one. An underscore prevents that. */
+    /**
+     * Tells whether {@link URI} accepts the host name, and therefore gRPC and the JDK's TLS do too. A name with an
+     * underscore is not accepted.
+     */
     public boolean hasStandardHost() {
         try {
             return new URI(null, null, host, port, null, null, null).getHost() != null;

@@ -5,26 +5,27 @@ import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** The file descriptors of this process, which its sockets share with the log's files. */
+/** Counts the free file descriptors of this process, which sockets share with the log's files. */
 public final class OpenFiles {
     private OpenFiles() {}
 
     /**
-     * How many more files the process may open, or {@link Integer#MAX_VALUE} if that is unknown, as on Windows and
-     * without the module {@code jdk.management}. Takes time in proportion to the number of open files.
+     * Returns how many more files the process may open. Returns {@link Integer#MAX_VALUE} if that is unknown, as on
+     * Windows or without the module {@code jdk.management}. The call takes time in proportion to the number of open
+     * files.
      */
     public static int free() {
         try {
             if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system) {
                 long limit = system.getMaxFileDescriptorCount();
-                // No limit is reported as -1.
+                // The JDK returns -1 if there is no limit.
                 if (limit >= 0 && limit < Integer.MAX_VALUE) {
                     return (int) Math.max(0, limit - used(system, limit));
                 }
             }
             return Integer.MAX_VALUE;
         } catch (LinkageError | InternalError | RuntimeException e) {
-            // The module is missing, or the JDK cannot read the control groups of this container.
+            // The module jdk.management is missing, or the JDK cannot read this container's control groups.
             return Integer.MAX_VALUE;
         }
     }
@@ -33,7 +34,8 @@ public final class OpenFiles {
         try {
             return system.getOpenFileDescriptorCount();
         } catch (InternalError e) {
-            // Counting needs a free descriptor and /proc. Without /proc, as in a chroot, assume that half are used.
+            // Counting needs /proc and one free descriptor. If /proc exists, all descriptors must be in use. Without
+            // /proc, as in a chroot, assume that half are.
             return Files.isDirectory(Path.of("/proc/self/fd")) ? limit : limit / 2;
         }
     }

@@ -26,42 +26,42 @@ public abstract class TransportSettings implements Cloneable {
     /** This node's id. */
     public long id;
 
-    /** The only group that the transport carries. */
+    /** The id of the only Raft group whose messages the transport carries. */
     public long group;
 
     /** The cluster's id. */
     public long clusterId;
 
-    /** The address of the port. */
-    @SuppressWarnings("NullAway.Init") // The builder sets it.
+    /** The address on which the transport listens. */
+    @SuppressWarnings("NullAway.Init") // The transport's builder sets this field.
     public HostPort listenAddress;
 
-    /** Where snapshots are read and stored. */
-    @SuppressWarnings("NullAway.Init") // check() refuses null.
+    /** The store from which outgoing snapshots are read, and to which incoming ones are written. */
+    @SuppressWarnings("NullAway.Init") // check() ensures that this field was set.
     public SnapshotStore snapshots;
 
-    /** The size limit of a frame. */
+    /** The maximum size of a frame, the unit in which messages are sent. */
     public int maxFrameBytes = DEFAULT_MAX_FRAME_BYTES;
 
-    /** The limit for the bytes queued for one peer. */
+    /** The maximum number of bytes queued for one peer. */
     public long maxQueueBytes = 32L << 20;
 
-    /** The limit for the messages queued for one peer. */
+    /** The maximum number of messages queued for one peer. */
     public int maxQueueMessages = 65_536;
 
-    /** The size of a snapshot's chunks. */
+    /** The size of the chunks in which a snapshot is sent. */
     public int chunkBytes = 256 << 10;
 
-    /** How many snapshots may arrive at once. */
+    /** The maximum number of snapshots that are received at the same time. */
     public int maxIncomingSnapshots = DEFAULT_MAX_SNAPSHOTS;
 
-    /** How long a new connection may stay silent. */
+    /** How long a new connection may stay silent before it is closed. */
     public Duration handshakeTimeout = Duration.ofSeconds(10);
 
-    /** How long a snapshot transfer may make no progress. */
+    /** How long a snapshot transfer may make no progress before it is cancelled. */
     public Duration snapshotStallTimeout = Duration.ofSeconds(30);
 
-    /** The size limit of a snapshot that travels inside a message. */
+    /** The maximum size of a snapshot that is sent inside a single message. */
     public int maxSnapshotMessageBytes = DEFAULT_MAX_SNAPSHOT_MESSAGE_BYTES;
 
     /** Checks and sets {@link #maxFrameBytes}. */
@@ -101,7 +101,7 @@ public abstract class TransportSettings implements Cloneable {
         snapshotStallTimeout = positive(value, "snapshotStallTimeout");
     }
 
-    /** Checks the required values and the rules that span several values. */
+    /** Checks that the required settings are present, and that the settings are consistent with each other. */
     public void check() {
         present(snapshots, "snapshots");
         require(id != 0, "id", id, "must not be 0, which means no node");

@@ -2,17 +2,23 @@ package dev.coracle.node.transport;
 
 import java.util.concurrent.TimeUnit;
 
-/** Waits for ends that have to come, and keeps an interrupt for the caller instead of leaving things half closed. */
+/**
+ * Waits for threads and servers to terminate during shutdown. An interrupt is preserved for the caller instead of being
+ * thrown, so that the shutdown is not left half done.
+ */
 public final class Waiting {
-    /** A wait with a limit. */
+    /** A blocking wait with a timeout, such as {@code awaitTermination}. */
     public interface Wait {
-        /** Waits for so long at the most. */
+        /** Waits for at most the given time. */
         void await(long time, TimeUnit unit) throws InterruptedException;
     }
 
     private Waiting() {}
 
-    /** Waits for an end, so many milliseconds at the most. */
+    /**
+     * Runs a wait with a timeout of {@code millis}. If the thread is interrupted, this returns early with the interrupt
+     * flag set.
+     */
     public static void upTo(long millis, Wait wait) {
         try {
             wait.await(millis, TimeUnit.MILLISECONDS);

@@ -1,4 +1,4 @@
-/** What the transports have in common, for these modules alone. */
+/** Helpers that the transports share. The package is exported only to Coracle's own modules, and is not API. */
 @NullMarked
 package dev.coracle.node.transport;
 

@@ -984,7 +984,7 @@ final class Mutants {
                     "a snapshot is stored after the state that commits it",
                     "docs/internals/log.md",
                     "internal/storage/StorageWriter.java",
-                    "        // The snapshot first: a hard state that commits its index must not be found without it.\n",
+                    "        // Write the snapshot first, so that recovery never finds a hard state that commits a missing snapshot.\n",
                     "        log.append(group, message.hardState(), List.of());\n"),
             node(
                     "a read is served before its index is applied",

@@ -24,14 +24,17 @@ import org.jctools.queues.atomic.SpscAtomicArrayQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The apply thread's work, and the only user of the state machine: entries, restores, reads and pins in the order in
- * which the loop queued them.
+ * The agent that runs the state machine. It applies entries, restores snapshots, serves reads and pins the state for
+ * snapshots, in the order in which the loop queued that work.
  */
 public final class Applier extends ApplicationAgent {
-    /** Results may be large however small their commands are: those of a whole batch could fill the heap. */
+    /**
+     * After this many entries of a batch, their requests are answered. Even small commands may have large results, so
+     * holding those of a whole batch could fill the heap.
+     */
     private static final int MAX_HELD_RESULTS = 8;
 
-    /** How much is done before the loop hears of it. */
+    /** The maximum number of work items that the applier handles before it wakes the loop. */
     private static final int TURN_LIMIT = 64;
 
     private final long group;
@@ -47,7 +50,10 @@ public final class Applier extends ApplicationAgent {
 
     private final ApplierActivity activity = new ApplierActivity();
 
-    /** Bursts need real time, so a simulation has none. */
+    /**
+     * Whether the applier runs on a real thread. Only then are replies batched with {@link Burst}, whose timer cannot
+     * be simulated.
+     */
     private boolean hasRealThread;
 
     private boolean begun;
@@ -78,7 +84,10 @@ public final class Applier extends ApplicationAgent {
         this.restoreFailure = restoreFailure;
     }
 
-    /** Called before a thread of its own begins to run this agent. */
+    /**
+     * Enables the batching of replies, which needs a real timer. Called before a dedicated thread starts to run this
+     * agent.
+     */
     public void onRealThread() {
         hasRealThread = true;
     }
@@ -100,7 +109,8 @@ public final class Applier extends ApplicationAgent {
             activity.leave();
             Check.that(finished.offer(next), "more work came back than was handed out");
             if (next instanceof ApplyWork.Pin pin && pin.pinned != null && lifecycle.hasStopped()) {
-                // The loop may have looked for pinned states for the last time before this one came.
+                // The stopped loop may already have drained its queue for the last time, so release the pinned state
+                // here.
                 pin.pinned.drop();
             }
             count++;
@@ -112,7 +122,7 @@ public final class Applier extends ApplicationAgent {
     }
 
     private void perform(ApplyWork next) throws StorageException {
-        // What the state machine did before may have left an interrupt.
+        // Clear an interrupt flag that the state machine may have left set in an earlier call.
         Thread.interrupted();
         if (!begun) {
             begun = true;
@@ -170,7 +180,7 @@ public final class Applier extends ApplicationAgent {
                 byte[] data = entry.data();
                 Object result = stateMachine.apply(
                         entry.index(), entry.term(), data == null ? new byte[0] : data, entry.context());
-                // An interrupt that one command leaves behind must not change what the next one does here.
+                // Clear the interrupt flag, so that one command cannot change how the next one behaves on this node.
                 Thread.interrupted();
                 if (requests != null && requests[i] instanceof Request.Proposal proposal) {
                     proposal.result = result;

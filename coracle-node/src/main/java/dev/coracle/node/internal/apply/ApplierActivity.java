@@ -4,9 +4,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** What the applier is doing. The applier writes it with ordered stores, which cost no fence; the loop reads it. */
+/**
+ * Tracks which state machine call the applier is making, so that the loop can detect and describe a hang. The applier
+ * publishes it with ordered stores, which need no memory fence.
+ */
 public final class ApplierActivity {
-    /** The calls of application code. */
+    /** The kinds of calls that the applier makes into application code. */
     enum Step {
         BEGIN("opening the empty state at entry "),
         APPLY("applying entry "),
@@ -21,13 +24,16 @@ public final class ApplierActivity {
         }
     }
 
-    /** How many steps have begun. Writing it publishes the two fields below, which stand still while a step hangs. */
+    /**
+     * The number of state machine calls begun so far. Writing it publishes {@code step} and {@code index}, which do not
+     * change while a call hangs.
+     */
     private final AtomicLong steps = new AtomicLong();
 
     private Step step = Step.APPLY;
     private long index;
 
-    /** The thread that is in the applier's turn, or null. */
+    /** The thread that is currently running the applier's work, or null. */
     private final AtomicReference<@Nullable Thread> thread = new AtomicReference<>();
 
     void enter() {
@@ -48,12 +54,15 @@ public final class ApplierActivity {
         return steps.get();
     }
 
-    /** The current step with its entry. */
+    /** Describes the applier's current call and its log index, for a warning. */
     public String describe() {
         return (thread.get() == null ? "waiting for its thread after entry " : step.text) + index;
     }
 
-    /** The stack of the current step, each frame on a new line. */
+    /**
+     * Returns the stack trace of the applier's thread with one frame on each line, or an empty string if the applier is
+     * idle.
+     */
     public String stack() {
         Thread running = thread.get();
         StringBuilder text = new StringBuilder();

@@ -9,28 +9,40 @@ import java.util.ArrayDeque;
 import org.jctools.queues.atomic.SpscAtomicArrayQueue;
 import org.jspecify.annotations.Nullable;
 
-/** The applier's work, in the order in which it is to be done, and how far it takes the applier. The loop's. */
+/**
+ * Queues work for the applier in execution order, and tracks the log index that the queued work will reach. Confined to
+ * the loop.
+ */
 public final class ApplierQueue {
-    /** How much work the applier may have queued; more waits here, limited by the core and by the open requests. */
+    /**
+     * The maximum number of work items handed to the applier at once. Further items wait in a backlog, which is bounded
+     * by the limits on committed entries and on open requests.
+     */
     public static final int CAPACITY = 1024;
 
     private final SpscAtomicArrayQueue<ApplyWork> work;
     private final SpscAtomicArrayQueue<ApplyWork> done;
     private final Runnable wakeApplier;
 
-    /** What is behind the work that is out. */
+    /** The work items that have not yet been handed to the applier, oldest first. */
     private final ArrayDeque<ApplyWork> backlog = new ArrayDeque<>();
 
-    /** How many pieces of the backlog change members. */
+    /** The number of items in the backlog that contain configuration changes. */
     private int changes;
 
-    /** At which size the backlog is cleared of reads that have ended: they would pile up behind an applier that hangs. */
+    /**
+     * The backlog size at which expired reads are removed from it. Otherwise they would pile up while the applier
+     * hangs.
+     */
     private int sweepSize = CAPACITY;
 
-    /** The work that is out; at most {@link #CAPACITY}, so that the queues to and from the applier hold it. */
+    /**
+     * The number of items that the applier has been handed and has not returned. It is at most {@link #CAPACITY}, so
+     * the queues to and from the applier never overflow.
+     */
     private int outstanding;
 
-    /** The last index whose entry, or whose snapshot, is queued: the applier has reached it when it has done all this. */
+    /** The applied index that the state machine will have reached after all queued work. */
     private long lastIndex;
 
     public ApplierQueue(Channels channels) {
@@ -39,18 +51,18 @@ public final class ApplierQueue {
         this.wakeApplier = channels.wakeApplier();
     }
 
-    /** The last index whose entry, or whose snapshot, is queued. */
+    /** Returns the applied index that the state machine will have reached after all queued work. */
     public long lastIndex() {
         return lastIndex;
     }
 
-    /** Notes that an entry is about to be queued. */
+    /** Records that the entry at {@code index} is about to be queued. Entries must come without gaps. */
     public void advanceTo(long index) {
         Check.that(index == lastIndex + 1, "entry %d is committed after %d", index, lastIndex);
         lastIndex = index;
     }
 
-    /** Queues work behind all else. */
+    /** Adds a work item to the end of the backlog, from which {@link #feed} hands it to the applier. */
     public void add(ApplyWork newWork) {
         backlog.add(newWork);
         changes += changesMembers(newWork) ? 1 : 0;
@@ -66,7 +78,7 @@ public final class ApplierQueue {
         return outstanding > 0;
     }
 
-    /** Tells whether members change by what waits to be handed over. */
+    /** Tells whether a configuration change is waiting to be handed to the applier. */
     public boolean changesMembers() {
         return changes > 0;
     }
@@ -75,13 +87,13 @@ public final class ApplierQueue {
         return piece instanceof ApplyWork.Entries entries && !entries.changes.isEmpty();
     }
 
-    /** Queues that the state is replaced by a durable snapshot's. */
+    /** Queues the restore of the state machine from a durable snapshot. */
     public void restore(SnapshotMetadata snapshot) {
         lastIndex = snapshot.index();
         backlog.add(new ApplyWork.Restore(snapshot));
     }
 
-    /** Hands the applier as much as it may have. */
+    /** Moves as much of the backlog to the applier as its queue can hold, and wakes the applier. */
     public void feed() {
         boolean fed = false;
         while (!backlog.isEmpty() && outstanding < CAPACITY) {
@@ -96,7 +108,7 @@ public final class ApplierQueue {
         }
     }
 
-    /** Takes back the next piece that is done; null if there is none. */
+    /** Returns the next work item that the applier has finished, or null if there is none. */
     @Nullable
     public ApplyWork takeDone() {
         ApplyWork next = done.poll();

@@ -6,7 +6,10 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
 
-/** Reads of this node's state that wait until the applier has reached an index. The loop's. */
+/**
+ * Holds reads of this node's state until the log index that each of them requires is queued for the applier. Confined
+ * to the loop.
+ */
 public final class ReadsAtIndex {
     private static final int FIRST_SWEEP = 16;
 
@@ -14,7 +17,10 @@ public final class ReadsAtIndex {
     private final PriorityQueue<Request.ReadAt> waiting =
             new PriorityQueue<>(Comparator.comparingLong((Request.ReadAt read) -> read.index));
 
-    /** With how many reads those are dropped whose deadline has passed: an index may never be reached. */
+    /**
+     * The number of waiting reads at which the expired ones are removed. Otherwise reads of an index that is never
+     * reached would pile up.
+     */
     private int sweepSize = FIRST_SWEEP;
 
     public ReadsAtIndex(ApplierQueue applier) {
@@ -30,7 +36,9 @@ public final class ReadsAtIndex {
         queueReached();
     }
 
-    /** Queues the reads whose index the applier will have reached when it comes to them. */
+    /**
+     * Queues for the applier each read whose required index is already queued, so that the read runs after that entry.
+     */
     public void queueReached() {
         Request.ReadAt first = waiting.peek();
         while (first != null && first.index <= applier.lastIndex()) {

@@ -3,17 +3,29 @@ package dev.coracle.node.internal.apply;
 import java.time.Duration;
 import java.util.ArrayDeque;
 
-/** Measures how long committed entries wait to be applied, to within a tick or 2 % of the backlog's age. Loop thread only. */
+/**
+ * Measures how long the oldest committed entry has been waiting to be applied. The result is accurate to one tick or 2
+ * % of that time. Confined to the loop.
+ */
 public final class UnappliedAge {
-    /** Marks are at least this fraction of the age apart, so a year of backlog needs about 1,000 of them. */
+    /**
+     * Two samples are at least the current age divided by this number apart. Even a backlog of a year then needs only
+     * about 1,000 samples.
+     */
     private static final int PRECISION = 64;
 
-    /** The entries after the previous mark, up to {@code index}, were known to be committed at {@code nanos}. */
+    /**
+     * A sample of the commit index: the entries up to {@code index} were known to be committed at the time
+     * {@code nanos}.
+     */
     private record Mark(long index, long nanos) {}
 
     private final ArrayDeque<Mark> marks = new ArrayDeque<>();
 
-    /** Records the current indexes, and returns the age of the oldest unapplied entry. */
+    /**
+     * Records the current commit and applied indexes, and returns the age of the oldest committed entry that is not yet
+     * applied.
+     */
     public Duration update(long commit, long applied, long nowNanos) {
         while (!marks.isEmpty() && marks.getFirst().index <= applied) {
             marks.removeFirst();

@@ -1,6 +1,9 @@
 package dev.coracle.node.internal.base;
 
-/** An agent that runs application code, which may never return. A node that closes can stop waiting for it. */
+/**
+ * An agent that runs application code, which might never return. A closing node can abandon such an agent instead of
+ * waiting for it.
+ */
 public abstract class ApplicationAgent extends NodeAgent {
     private volatile boolean abandoned;
 
@@ -8,7 +11,10 @@ public abstract class ApplicationAgent extends NodeAgent {
         super(name, lifecycle);
     }
 
-    /** Forbids further steps. Waits for a step that holds this agent's monitor because it changes the node's files. */
+    /**
+     * Forbids the agent any further work. If the agent is changing the node's files, for which it holds its own
+     * monitor, this waits for that change.
+     */
     public final synchronized void abandon() {
         abandoned = true;
     }
@@ -17,7 +23,7 @@ public abstract class ApplicationAgent extends NodeAgent {
         return abandoned;
     }
 
-    /** Ends the turn of an abandoned agent: files and state machine may have another owner by now. */
+    /** Throws if the agent was abandoned, because its files and its state machine may belong to another node by now. */
     protected final void requireNotAbandoned() {
         if (abandoned) {
             throw new IllegalStateException("the state machine returned after the node had stopped waiting for it");

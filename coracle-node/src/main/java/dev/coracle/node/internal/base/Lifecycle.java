@@ -8,14 +8,20 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Whether a node still works. It stops once, for all its agents, by order or by a failure; it never works again. */
+/**
+ * Tracks whether a node is still running. A node stops once and permanently, for all its agents, because it is closed
+ * or because it fails. Thread-safe.
+ */
 public final class Lifecycle {
     private static final Logger LOGGER = LoggerFactory.getLogger(Logging.NAME);
 
     private final long id;
     private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
 
-    /** Who is to hear of the failure, until told. Guarded by this, as a lock takes no memory and an atomic swap may. */
+    /**
+     * The failure listener, until it has been notified. It is guarded by this object's lock, because an atomic swap
+     * might allocate and the heap may be full.
+     */
     private @Nullable Consumer<Throwable> listener;
 
     private volatile Failure stoppedFailure = Failures.of(Failure.Kind.STOPPED, "the node has stopped");
@@ -25,30 +31,31 @@ public final class Lifecycle {
         this.id = id;
     }
 
-    /** Tells whether no agent may work any more. Read before and after a request is queued. */
+    /** Tells whether the node has stopped, after which its agents only clean up. */
     public boolean hasStopped() {
         return stopped;
     }
 
-    /** What stopped the node, or null if nothing or an order did. */
+    /** Returns the failure that stopped the node, or null if the node is running or was closed normally. */
     @Nullable
     public Throwable failure() {
         return failure.get();
     }
 
-    /** How requests fail that a stopped node has not begun. */
+    /** Returns the failure for requests that the node did not start before it stopped. */
     public Failure stoppedFailure() {
         return stoppedFailure;
     }
 
-    /** Ends all work by order. */
+    /** Stops the node normally, without a failure. */
     public void stop() {
         stopped = true;
     }
 
     /**
-     * Ends all work; only the first failure counts, since the others follow from it. Any thread may call. NB: the node
-     * ends also if there is no memory for a single word about it; {@link #notifyListener} makes up for the words.
+     * Stops the node because of a failure. Only the first failure is kept, since later ones follow from it. The node
+     * stops even if logging or the listener throws {@link OutOfMemoryError}; {@link #notifyListener} then notifies the
+     * listener later.
      */
     public void fail(Throwable cause) {
         boolean alreadyClosed = stopped && failure.get() == null;
@@ -59,7 +66,7 @@ public final class Lifecycle {
                 stoppedFailure = Failures.of(Failure.Kind.STOPPED, stoppedFailure.text() + ": " + text);
             }
         } catch (RuntimeException | Error e) {
-            // Requests are refused without the cause.
+            // The message could not be built, so requests fail with the default text, which lacks the cause.
         }
         stopped = true;
         try {
@@ -70,13 +77,13 @@ public final class Lifecycle {
             }
             notifyListener();
         } catch (OutOfMemoryError e) {
-            // The agents go on to call tell().
+            // The agents retry the notification in each of their later turns.
         }
     }
 
     /**
-     * Tells the listener of the failure, unless it knows. Every agent of a stopped node calls this at every turn: a
-     * listener for which there was no memory is told when there is some again.
+     * Notifies the listener of the node's failure, unless that was done already. Every agent of a stopped node calls
+     * this in every turn, so a listener that ran out of memory is called again later.
      */
     void notifyListener() {
         Throwable cause = failure.get();
@@ -101,7 +108,9 @@ public final class Lifecycle {
         }
     }
 
-    /** Sets who hears of the failure, at once if it has happened already. Exactly one call a listener. */
+    /**
+     * Sets the listener for the node's failure. It is notified once, and immediately if the node has already failed.
+     */
     public void onFailure(Consumer<Throwable> newListener) {
         synchronized (this) {
             listener = newListener;

@@ -3,7 +3,10 @@ package dev.coracle.node.internal.base;
 import dev.coracle.node.Agent;
 import dev.coracle.node.StorageException;
 
-/** What the node's agents have in common: after a stop none works, and whatever one throws stops the node. */
+/**
+ * The base class of a node's agents. Any exception from an agent stops the node, and after a stop the agents only clean
+ * up.
+ */
 public abstract class NodeAgent implements Agent {
     private final String name;
     protected final Lifecycle lifecycle;
@@ -14,10 +17,13 @@ public abstract class NodeAgent implements Agent {
         this.lifecycle = lifecycle;
     }
 
-    /** One turn of a working node. */
+    /** Does one round of work while the node is running, and returns the amount of work done. */
     protected abstract int turn(long nowNanos) throws StorageException;
 
-    /** What is left to be done once the node has stopped; called again and again. */
+    /**
+     * Cleans up after the node has stopped, and returns the amount of work done. It is called repeatedly, in place of
+     * {@link #turn}.
+     */
     protected int afterStop() {
         return 0;
     }
@@ -29,7 +35,7 @@ public abstract class NodeAgent implements Agent {
             try {
                 return turn(nowNanos);
             } catch (Throwable cause) {
-                // Whatever it was, this agent's state cannot be trusted any more.
+                // After any exception this agent's state may be inconsistent, so the node must stop.
                 lifecycle.fail(cause);
                 failures = 1;
             }
@@ -38,7 +44,7 @@ public abstract class NodeAgent implements Agent {
             lifecycle.notifyListener();
             return afterStop() + failures;
         } catch (OutOfMemoryError e) {
-            // The next turn goes on where this one ended: memory comes back with what the stopped node lets go of.
+            // The next call continues the cleanup. Memory becomes free as the stopped node releases its objects.
             return 0;
         }
     }
@@ -53,7 +59,7 @@ public abstract class NodeAgent implements Agent {
         wakeUp = newWakeUp;
     }
 
-    /** Tells whoever runs this agent that there is work. Any thread may call. */
+    /** Tells the thread that runs this agent that there is new work. Any thread may call this. */
     public final void wake() {
         wakeUp.run();
     }

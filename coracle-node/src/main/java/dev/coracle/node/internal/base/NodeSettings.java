@@ -11,9 +11,15 @@ import dev.coracle.raft.RawNode;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The values of a {@code NodeSettings}. Its builder fills in one instance and gives the node a copy, which is never modified. */
+/**
+ * The values of a {@code NodeConfig}. Its builder fills in one instance and gives the node a copy, which is never
+ * modified.
+ */
 public final class NodeSettings implements Cloneable {
-    /** The bytes that each request counts in addition to its data, so that a limit on bytes also limits the number of requests. */
+    /**
+     * The bytes that each request counts in addition to its data, so that a limit on bytes also limits the number of
+     * requests.
+     */
     public static final int REQUEST_OVERHEAD_BYTES = 128;
 
     public long group;
@@ -49,7 +55,7 @@ public final class NodeSettings implements Cloneable {
     public int catchUpEntries = 5_000;
     public long logCacheBytes = 32 << 20;
 
-    /** How much of the cache may be entries that are applied, and that every follower has. */
+    /** The maximum size of the cached log entries that are already applied and stored by every follower. */
     public long usedLogCacheBytes = 2 << 20;
 
     public int keptSnapshots = 2;
@@ -67,7 +73,7 @@ public final class NodeSettings implements Cloneable {
 
     public HeartbeatNotes heartbeatNotes = HeartbeatNotes.NONE;
 
-    /** These values as they are now; the builder may change its own. */
+    /** Returns a copy that later changes by the builder do not affect. */
     public NodeSettings copy() {
         try {
             return (NodeSettings) clone();

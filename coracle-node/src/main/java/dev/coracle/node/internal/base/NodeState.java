@@ -9,13 +9,14 @@ import dev.coracle.raft.RoleName;
 import dev.coracle.raft.SoftState;
 
 /**
- * Where this node stands: who it is in which term, how far it has committed and applied, and in which configuration. The
- * loop's; others see it as of the last {@link #publish}.
+ * This node's role, term, leader, commit index, applied index and configuration, as the loop last saw them. Confined to
+ * the loop; other threads read the {@link #view} of the last {@link #publish}.
  */
 public final class NodeState {
     /**
-     * What the core last said of itself: all of one {@link Ready}. It may have gone on since. What would be wrong then,
-     * such as an answer from a lease, is decided by asking the core itself; what is here says how to treat requests.
+     * The role from the Raft core's last {@link Ready}, as are the leader, term and commit index below. The core may
+     * have moved on since. These values only decide how requests are routed; decisions that must be current, such as a
+     * lease read, ask the core.
      */
     private RoleName role = RoleName.FOLLOWER;
 
@@ -23,13 +24,13 @@ public final class NodeState {
     private long term;
     private long commit;
 
-    /** The highest index that a leader has said to be committed, which may be beyond the end of the log here. */
+    /** The highest commit index that a leader has reported. It may be beyond the end of this node's log. */
     private long leaderCommit;
 
-    /** What the applier last said. */
+    /** The last index that the applier has reported as applied. */
     private long applied;
 
-    /** The configuration in force, which the applier notes later. */
+    /** The configuration in effect in the Raft core. The state machine learns of it later. */
     private ConfState configuration;
 
     private volatile NodeView view;
@@ -42,7 +43,7 @@ public final class NodeState {
         this.view = new NodeView(role, leader, term, commit, applied, configuration);
     }
 
-    /** As of the last {@link #publish}. Any thread may call. */
+    /** Returns the state as of the last {@link #publish}. Any thread may call this. */
     public NodeView view() {
         return view;
     }
@@ -51,7 +52,7 @@ public final class NodeState {
         return role == RoleName.LEADER;
     }
 
-    /** Who leads, or {@link RawNode#NONE}. */
+    /** Returns the leader's id, or {@link RawNode#NONE} if no leader is known. */
     public long leader() {
         return leader;
     }
@@ -64,7 +65,7 @@ public final class NodeState {
         return term;
     }
 
-    /** The term in which this node leads, or 0. */
+    /** Returns the current term if this node is the leader, and 0 otherwise. */
     public long leadingTerm() {
         return role == RoleName.LEADER ? term : 0;
     }
@@ -73,7 +74,10 @@ public final class NodeState {
         return configuration;
     }
 
-    /** Takes what the core says of itself; tells whether the leader is another one, or leads in another term. */
+    /**
+     * Copies the role, leader, term and commit index from a {@code Ready}. Returns whether the leader has changed, or
+     * leads in a new term.
+     */
     public boolean update(Ready ready) {
         long oldLeader = leader;
         long oldTerm = term;
@@ -90,12 +94,12 @@ public final class NodeState {
         return leader != oldLeader || (leader != RawNode.NONE && term != oldTerm);
     }
 
-    /** Notes what a leader said of its commit index. */
+    /** Records a commit index that a leader has reported. */
     public void onLeaderCommit(long index) {
         leaderCommit = Math.max(leaderCommit, index);
     }
 
-    /** The highest index that this node knows to be committed, here or on a leader. */
+    /** Returns the highest index known to be committed, from this node's own commit index or a leader's report. */
     public long leaderCommit() {
         return Math.max(leaderCommit, commit);
     }
@@ -112,7 +116,7 @@ public final class NodeState {
         configuration = newConfiguration;
     }
 
-    /** Shows the others where the node stands now. */
+    /** Makes the current state visible to other threads through {@link #view}. */
     public void publish() {
         NodeView shown = view;
         if (shown.role() != role

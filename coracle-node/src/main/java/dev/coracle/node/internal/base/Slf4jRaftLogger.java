@@ -5,8 +5,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Hands the core's log lines to SLF4J, under the name of the core's package, information a level lower than it calls
- * itself: the core tells each of its steps, many for each write, which is too much for the log of a node at work.
+ * Passes the Raft core's log lines to the SLF4J logger {@code dev.coracle.raft}. INFO becomes DEBUG and DEBUG becomes
+ * TRACE, because the core logs several lines for each write.
  */
 final class Slf4jRaftLogger implements RaftLogger {
     private final Logger logger = LoggerFactory.getLogger("dev.coracle.raft");

@@ -1,22 +1,22 @@
 package dev.coracle.node.internal.base;
 
 /**
- * Time, turned into the ticks that the core and this node count by. The loop's.
+ * Converts elapsed time into ticks, the time unit of the Raft core. Confined to the loop.
  *
- * <p>A clock that goes on while the process stands still makes ticks due when it continues: all that time counts as
- * passed, but at most an election timeout's worth, since after a longer pause only that it was too long is of interest.
+ * <p>When the process resumes after a pause, the missed ticks become due at once. At most one election timeout of them
+ * is counted, because any longer pause has the same effect.
  */
 public final class Ticks {
     private final long tickNanos;
     private final int electionTicks;
 
-    /** Whether the first turn has been, at which time begins. */
+    /** Whether {@link #takeDue} has been called. Its first call sets the time from which ticks are counted. */
     private boolean started;
 
-    /** How far time has been turned into ticks: a whole number of ticks after the start. */
+    /** The time up to which ticks have been accounted for. It is always a whole number of ticks after the start. */
     private long upToNanos;
 
-    /** The ticks so far, which may be fewer than have passed. */
+    /** The number of ticks counted so far. It leaves out ticks that were skipped, for example in a long pause. */
     private long count;
 
     public Ticks(NodeSettings settings) {
@@ -24,12 +24,15 @@ public final class Ticks {
         electionTicks = settings.electionTicks;
     }
 
-    /** The ticks so far. */
+    /** Returns the number of ticks counted so far. */
     public long now() {
         return count;
     }
 
-    /** Takes the time since the last call; returns how many ticks are to {@link #increment} for it. */
+    /**
+     * Returns the number of ticks that have become due since the last call. The caller must {@link #increment} the
+     * count for each.
+     */
     public int takeDue(long nowNanos) {
         if (!started) {
             started = true;
@@ -43,12 +46,12 @@ public final class Ticks {
         return (int) Math.min(due, electionTicks);
     }
 
-    /** Counts one. */
+    /** Counts one tick. */
     public void increment() {
         count++;
     }
 
-    /** Makes no ticks of the time before {@code nowNanos} that has not become any yet. */
+    /** Discards the ticks that became due before {@code nowNanos} and have not been taken yet. */
     public void discardDueBefore(long nowNanos) {
         if (started) {
             upToNanos += Math.max(0, nowNanos - upToNanos) / tickNanos * tickNanos;

@@ -13,8 +13,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Notices a leader that keeps its quorum only through voters that answer heartbeats and store nothing, while it does not reach
- * others. Check-quorum leaves it in office, though one of its followers may reach a majority that stores. The loop's.
+ * Detects a leader that cannot commit, because the voters that it reaches answer heartbeats but store no entries, and
+ * the other voters are unreachable. Check-quorum keeps such a leader in office, although one of its followers might
+ * reach a working majority. Confined to the loop.
  */
 public final class CommitStallDetector {
     private final long id;
@@ -23,18 +24,25 @@ public final class CommitStallDetector {
     private final NodeState nodeState;
     private final StoredLog log;
 
-    /** The index whose commit is awaited, and for how long no voter has come closer to it. */
+    /** The log index whose commit the leader is waiting for. */
     private long awaitedIndex;
 
+    /** The number of ticks for which no voter has come closer to {@code awaitedIndex}. */
     private long waitedTicks;
 
-    /** The sum of what the voters have stored up to the awaited index. */
+    /**
+     * The sum of the other voters' match indexes, each capped at {@code awaitedIndex}. A change shows that some voter
+     * makes progress.
+     */
     private long storedSum;
 
-    /** The voters that have answered since the wait became suspicious. */
+    /** The voters that have answered since commits have been stalled for two election timeouts. */
     private final Set<Long> activeVoters = new TreeSet<>();
 
-    /** The voters to which a snapshot failed during this wait. Further attempts do not count as progress. */
+    /**
+     * The voters to which a snapshot transfer failed during the current stall. Further transfers to them do not count
+     * as progress.
+     */
     private final Set<Long> failedReceivers = new TreeSet<>();
 
     private boolean stuck;
@@ -62,7 +70,10 @@ public final class CommitStallDetector {
         }
     }
 
-    /** Appends an empty entry unless one is awaited. A leader with a full disk takes no proposals that would test its quorum. */
+    /**
+     * Tests whether the leader can still commit, by proposing an empty entry unless an entry is already uncommitted. A
+     * leader with a full disk accepts no proposals, so it would not notice a stall otherwise.
+     */
     public void probe() {
         if (core.leader() == id && core.committed() >= log.lastIndex()) {
             core.propose(List.of(new Entry(0, 0, EntryType.NORMAL, null)));
@@ -93,23 +104,23 @@ public final class CommitStallDetector {
             missesVoter |= !activeVoters.contains(peer.id());
         }
         if (sum != storedSum || sendsSnapshot) {
-            // A voter is catching up, and would have to begin again with another leader.
+            // A voter is catching up and would have to start over with a new leader, so keep waiting.
             storedSum = sum;
             waitedTicks = electionTicks;
         }
         if (!missesVoter) {
-            // All have answered. Listen again, since one may fall silent later in this wait.
+            // Every voter has answered. Collect the answers anew, since a voter may fall silent later in this stall.
             waitedTicks = Math.min(waitedTicks, 2 * electionTicks);
         }
         stuck = waitedTicks > Health.HANG_TIMEOUTS * electionTicks;
     }
 
-    /** Tells whether commits have stopped, nobody catches up, and a voter is out of reach. */
+    /** Tells whether commits have stalled while no voter is catching up and at least one voter is unreachable. */
     public boolean isStuck() {
         return stuck;
     }
 
-    /** Why another voter should try to lead, or null. */
+    /** Returns why this leader should offer leadership to another voter, or null if it need not. */
     @Nullable
     public String fault() {
         return stuck && hasSuccessor ? "too few of the voters that it reaches store its entries" : null;

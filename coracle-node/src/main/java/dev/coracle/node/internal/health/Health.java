@@ -12,20 +12,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whether this node's disk and state machine let it serve as a leader. Counted in ticks, so a process that was paused does
- * not blame them for more than an election timeout. The loop's.
+ * Tracks whether this node's disk and state machine are fit for it to lead. Durations are counted in ticks, so a pause
+ * of the whole process adds at most one election timeout. Confined to the loop.
  *
- * <p>Invariant: a node declines leadership sooner, and for longer, than it gives leadership up. A fault that all members
- * share, such as a command that is slow everywhere, therefore causes no election.
+ * <p>Invariant: a node starts to decline leadership earlier than a leader gives it up, and declines for longer. A fault
+ * that all members share, such as a command that is slow everywhere, therefore causes no election.
  */
 public final class Health {
-    /** After how many election timeouts without progress the state machine counts as hanging. Half of that is a stall. */
+    /**
+     * The number of election timeouts without progress after which the state machine counts as hung. After half as
+     * many, it counts as stalled.
+     */
     static final int HANG_TIMEOUTS = 3;
 
-    /** For how many election timeouts after a stall the node still declines leadership. */
+    /**
+     * The number of election timeouts for which the node still declines leadership after its state machine was stalled.
+     */
     private static final int RECOVERY_TIMEOUTS = 2;
 
-    // NB: the status page recognizes this text and " hangs: " in the reports of members, also of other versions.
+    // NB: do not reword this text or " hangs: ". The status pages of all versions look for them in members' reports.
     private static final String DISK_FULL = "its disk is nearly full";
     private static final Logger LOGGER = LoggerFactory.getLogger(Logging.NAME);
 
@@ -39,7 +44,7 @@ public final class Health {
 
     private long seenSteps;
 
-    /** For how long the applier has had work and begun no new step. */
+    /** The number of ticks for which the applier has had work but has begun no new state machine call. */
     private long stalledTicks;
 
     private long recoveryTicksLeft;
@@ -85,12 +90,15 @@ public final class Health {
                 + " election timeouts";
     }
 
-    /** Tells whether the node leaves leadership to others. */
+    /**
+     * Tells whether this node should avoid becoming leader, because of a problem with its disk, state machine or
+     * snapshots.
+     */
     public boolean declinesLeadership() {
         return recoveryTicksLeft > 0 || writes.diskHangs() || !store.hasSpace() || snapshotFault.get() != null;
     }
 
-    /** What hangs, or null if nothing does. */
+    /** Describes the hung disk or state machine, or returns null if neither hangs. */
     @Nullable
     String hangDescription() {
         if (writes.diskHangs()) {
@@ -99,20 +107,20 @@ public final class Health {
         return applierHangs() ? applierText() : null;
     }
 
-    /** Why the node cannot serve as a leader, or null if it can. */
+    /** Returns why the node cannot serve requests as a leader, or null if it can. */
     @Nullable
     public String servingFault() {
         String hanging = hangDescription();
         return hanging == null && fullTicks > electionTicks ? DISK_FULL : hanging;
     }
 
-    /** Why not even a new snapshot could be sent, or null. */
+    /** Returns why this node could not send any snapshot, not even a new one, or null if there is no such fault. */
     @Nullable
     public String snapshotFault() {
         return snapshotFault.get();
     }
 
-    /** Why the node should not lead any longer, or null. */
+    /** Returns why the node should give up leadership, or null if it has no fault. */
     @Nullable
     public String fault() {
         String serving = servingFault();

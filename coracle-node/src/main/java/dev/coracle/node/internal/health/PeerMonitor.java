@@ -1,7 +1,6 @@
 package dev.coracle.node.internal.health;
 
 import dev.coracle.node.StorageObserver;
-import dev.coracle.node.Vitals;
 import dev.coracle.node.internal.base.NodeSettings;
 import dev.coracle.node.internal.base.NodeState;
 import dev.coracle.raft.ConfState;
@@ -11,8 +10,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Tracks which members answer a leader and store its entries. Used for monitoring only. Silence is counted in ticks, so a
- * leader that was paused does not blame its peers. Loop thread only.
+ * Tracks which members answer this leader and store its entries, for monitoring only. Silence is counted in ticks, so a
+ * leader that was paused does not blame its peers. Confined to the loop.
  */
 public final class PeerMonitor {
     private static final int SILENCE_TIMEOUTS = 2;
@@ -23,15 +22,19 @@ public final class PeerMonitor {
         /** The highest index that the peer has acknowledged in this term. */
         long storedIndex;
 
-        /** A committed index that the peer should store next, and for how long it has not. */
+        /** A committed index that the peer is expected to store next. */
         long awaitedIndex;
 
+        /** The number of ticks for which the peer has not stored {@code awaitedIndex}. */
         long awaitedTicks;
 
-        /** Whether the peer stored the previous awaited index too late. */
+        /** Whether the peer took too long to store the previous {@code awaitedIndex}. */
         boolean late;
 
-        /** The last index of the append that is being timed, or 0, and when that was sent. */
+        /**
+         * The last index of the append whose round trip is being timed, or 0 if there is none. It was sent at
+         * {@code sentNanos}.
+         */
         long timedIndex;
 
         long sentNanos;
@@ -42,7 +45,7 @@ public final class PeerMonitor {
     private final StorageObserver observer;
     private final NodeState nodeState;
 
-    /** Empty unless this node leads. */
+    /** The other members by id. The map is empty unless this node is the leader. */
     private final Map<Long, Peer> peers = new TreeMap<>(Long::compareUnsigned);
 
     private long term;
@@ -55,7 +58,9 @@ public final class PeerMonitor {
         this.nodeState = nodeState;
     }
 
-    /** Follows changes of leadership and membership. Called at the end of each turn. */
+    /**
+     * Updates the tracked peers after a change of leadership or membership. Called at the end of each turn of the loop.
+     */
     public void update() {
         if (term != nodeState.leadingTerm()) {
             term = nodeState.leadingTerm();
@@ -106,7 +111,7 @@ public final class PeerMonitor {
             return;
         }
         if (isSilent(peer)) {
-            // An outage is not a round trip.
+            // Discard the running measurement, so that the outage is not reported as a round-trip time.
             peer.timedIndex = 0;
             observer.onPeerSilent(message.from(), false);
         }
@@ -120,7 +125,7 @@ public final class PeerMonitor {
         }
     }
 
-    /** See {@link Vitals#silentPeers}. */
+    /** Returns the ascending ids of the members that have not answered for two election timeouts. */
     public List<Long> silentPeers() {
         return peers.entrySet().stream()
                 .filter(peer -> isSilent(peer.getValue()))
@@ -128,7 +133,7 @@ public final class PeerMonitor {
                 .toList();
     }
 
-    /** See {@link Vitals#toleratedFailures}. */
+    /** Returns how many more voters may fail before commits stop, or -1 if this node is not the leader. */
     public int toleratedFailures() {
         if (term == 0) {
             return -1;

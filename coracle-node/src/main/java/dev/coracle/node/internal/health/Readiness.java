@@ -7,8 +7,9 @@ import dev.coracle.node.internal.storage.StoredLog;
 import dev.coracle.raft.Message;
 
 /**
- * Whether this node is ready for requests: it knows a leader, awaits no snapshot, and stores and applies in time what it
- * hears to be committed. It follows one committed index at a time until that is applied. The loop's.
+ * Decides whether this node is ready for requests. A ready node knows a leader, waits for no snapshot, and applies
+ * committed entries promptly. To measure that, this class picks the current commit index as a target, and times how
+ * long the node takes to apply it. Confined to the loop.
  */
 public final class Readiness {
     private static final long NO_TARGET = -1;
@@ -21,23 +22,28 @@ public final class Readiness {
     private final Health health;
 
     /**
-     * Whether the leader has had the chance to say what is committed. An append says it. A heartbeat says only what this node
-     * has, but its note has arrived by the time of one in a later tick.
+     * Whether the leader's commit index has had time to arrive. An append carries that index. A heartbeat does not, but
+     * its note does, and the note has arrived by the time of a heartbeat in a later tick.
      */
     private boolean knowsLeaderCommit;
 
     private long firstHeardTick = NEVER;
 
-    /** Whether the leader has sent an append. It sends none to a node that needs a snapshot. */
+    /**
+     * Whether the leader has sent this node an append. A leader sends no appends to a follower that needs a snapshot.
+     */
     private boolean receivesAppends;
 
-    /** The index that is followed, since when, and where the log ended then. */
+    /**
+     * The committed index that the node must apply next to count as keeping up. The next two fields hold the tick and
+     * the log's last index at the time when this target was chosen.
+     */
     private long target = NO_TARGET;
 
     private long targetTick;
     private long lastIndexAtTarget;
 
-    /** Whether the previous target was applied in time. A node that has been without a leader must prove that again. */
+    /** Whether the node applied the previous target index in time. It is reset whenever no leader is known. */
     private boolean caughtUp;
 
     public Readiness(NodeSettings settings, NodeState nodeState, Ticks ticks, StoredLog log, Health health) {
@@ -48,14 +54,14 @@ public final class Readiness {
         this.health = health;
     }
 
-    /** Notes a message of the current leader. */
+    /** Records a message from the current leader. */
     public void heard(Message message) {
         receivesAppends |= message instanceof Message.Append;
         firstHeardTick = Math.min(firstHeardTick, ticks.now());
         knowsLeaderCommit |= receivesAppends || ticks.now() > firstHeardTick;
     }
 
-    /** Called at the end of each turn. */
+    /** Chooses a new target index once the current one is applied. Called at the end of each turn of the loop. */
     public void update() {
         if (!nodeState.knowsLeader()) {
             knowsLeaderCommit = false;
@@ -72,12 +78,12 @@ public final class Readiness {
     }
 
     private boolean isOverdue() {
-        // A node that needs a snapshot gets no entries at all.
+        // A node that receives no entries at all probably needs a snapshot, so it counts as overdue sooner.
         boolean getsNothing = log.lastIndex() < target && log.lastIndex() == lastIndexAtTarget;
         return ticks.now() - targetTick > (getsNothing ? 1 : Health.HANG_TIMEOUTS) * electionTicks;
     }
 
-    /** Why the node is not ready; empty if it is. */
+    /** Returns why the node is not ready, or an empty string if it is ready. */
     public String unreadyReason(long snapshotIndex) {
         String hanging = health.hangDescription();
         if (hanging != null) {

@@ -8,11 +8,15 @@ import dev.coracle.raft.Message;
 import dev.coracle.raft.RawNode;
 
 /**
- * This node's part in choosing a leader that can serve: it lets others go first while its {@link Health} is poor, and keeps
- * priorities from blocking an election. Logs and votes are judged by the core alone, so safety is not affected. The loop's.
+ * Steers elections towards a leader that can serve requests. An unhealthy node lets other nodes campaign first, and
+ * priorities are ignored where they could block an election. The Raft core alone judges logs and votes, so safety is
+ * not affected. Confined to the loop.
  */
 public final class ElectionPolicy {
-    /** Election timeouts by which an unhealthy node campaigns later. It must campaign, since its log may be the newest. */
+    /**
+     * The number of election timeouts by which an unhealthy node delays its campaign. It must campaign eventually,
+     * since it may have the only up-to-date log.
+     */
     private static final int DELAY_TIMEOUTS = 3;
 
     private final RawNode core;
@@ -31,14 +35,18 @@ public final class ElectionPolicy {
         core.setElectionDelay(health.declinesLeadership() ? delayTicks : 0);
     }
 
-    /** Tells whether a message offers leadership that this node does not take. The leader's transfer then times out. */
+    /**
+     * Tells whether a message is a leadership transfer that this unhealthy node declines. The leader's transfer then
+     * times out.
+     */
     public boolean declines(Message message) {
         return message instanceof Message.TimeoutNow && health.declinesLeadership();
     }
 
     /**
-     * A received message as the core is to see it. This node's priority does not count against a candidate that the leader
-     * has chosen, or where this node would not lead instead: it is unhealthy, or its log ends in an older term.
+     * Raises the priority in a received vote request to the maximum if this node's own priority must not cause a
+     * rejection. That is so if the leader chose the candidate, if this node is unhealthy, or if its log ends in an
+     * older term than the candidate's.
      */
     public Message incoming(Message message) {
         return message instanceof Message.VoteRequest request
@@ -49,7 +57,10 @@ public final class ElectionPolicy {
                 : message;
     }
 
-    /** A message as it is sent. Voters of older versions compare priorities in a transfer, too. */
+    /**
+     * Raises the priority in an outgoing vote request to the maximum during a leadership transfer, because voters of
+     * older versions compare priorities even then.
+     */
     public static Message outgoing(Message message) {
         return message instanceof Message.Vote request && request.leaderTransfer()
                 ? withHighestPriority(request)

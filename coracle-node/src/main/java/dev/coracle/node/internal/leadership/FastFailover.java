@@ -11,21 +11,26 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Begins an election early when the leader's process seems to be gone: its connection has closed, and a new one was refused.
- * Loop thread only.
+ * Starts an election early when the leader's process seems to be gone, because its connection closed and a new one was
+ * refused. Confined to the loop.
  *
- * <p>That is only a hint, since a proxy or a firewall does the same to a living leader. Safety rests on {@link
- * FollowerPromise#maybeRelease}, and the pre-vote keeps a minority from deposing a leader that the others still hear.
+ * <p>A refused connection is only a hint, since a proxy or a firewall can cause one while the leader lives.
+ * {@link NoVotePromise#maybeRelease} keeps leases safe, and the pre-vote keeps a minority from deposing a leader that
+ * the others still hear.
  *
- * <p>Time is divided into slots. After a slot without messages from the leader, the follower forgets it, and so grants
- * pre-votes. Then each voter campaigns in a slot of its own, in the order of their ids. They repeat that, since the voter with
- * the newest log may have been too early for the others. Where messages take longer than a slot, campaigns overlap; a voter
- * that grants a pre-vote to a lower id therefore gives its own campaign up. If all this fails, the election timeout follows.
+ * <p>Time is divided into short slots. After one slot without a message from the leader, a follower forgets the leader,
+ * and so starts to grant pre-votes. Each voter then campaigns in its own slot, in the order of ids. The voters repeat
+ * this, since the one with the newest log may have campaigned before the others were ready. If messages take longer
+ * than a slot, campaigns overlap, so a voter that grants a pre-vote to a lower id gives up its own campaign. If no
+ * leader results, the normal election timeout applies.
  */
 public final class FastFailover {
     private static final int SLOTS_PER_ELECTION_TIMEOUT = 50;
 
-    /** Messages of a dead leader may still be queued. A leader that is heard for more slots than this is alive. */
+    /**
+     * For this many time slots after a refused connection, a message from the leader may be an old one that was still
+     * queued. A later message shows that the leader is alive.
+     */
     private static final int MAX_LATE_SLOTS = 10;
 
     private static final int MAX_CAMPAIGNS = 3;
@@ -46,13 +51,17 @@ public final class FastFailover {
 
     private State state = State.IDLE;
 
-    // Valid unless the state is IDLE.
+    // The following fields are valid only while the state is not IDLE.
     private long term;
     private long refusedNanos;
     private long dueNanos;
     private int campaigns;
 
-    /** Whether a lower id has asked for a pre-vote and was not refused. Set on arrival, since the reply waits for the disk. */
+    /**
+     * Whether this node has given up its campaign in favour of a candidate with a lower id. It is set when that
+     * candidate's pre-vote request arrives, because the reply must wait for the disk. It is cleared if the reply is a
+     * rejection.
+     */
     private boolean yielded;
 
     /** The time between two campaigns of this node. */
@@ -80,7 +89,9 @@ public final class FastFailover {
         }
     }
 
-    /** Called in each turn that has renewed the promise. */
+    /**
+     * Postpones or cancels the early election, because a message from the leader has arrived in this turn of the loop.
+     */
     public void leaderHeard(long nowNanos) {
         if (state == State.AWAITING_SILENCE && nowNanos - refusedNanos < MAX_LATE_SLOTS * slotNanos) {
             dueNanos = nowNanos + slotNanos;
@@ -89,14 +100,20 @@ public final class FastFailover {
         }
     }
 
-    /** Called for each message that the core has taken. */
+    /**
+     * Gives up this node's campaign when a candidate with a lower id asks for a pre-vote. Called for each message
+     * passed to the Raft core.
+     */
     public void received(Message message) {
         if (state == State.CAMPAIGNING && message instanceof Message.PreVote && isLower(message.from())) {
             yielded = true;
         }
     }
 
-    /** Called for each message that leaves. */
+    /**
+     * Resumes this node's campaign when it rejects the pre-vote of a candidate with a lower id. Called for each
+     * outgoing message.
+     */
     public void sent(Message message) {
         if (yielded && message instanceof Message.PreVoteReply reply && reply.reject() && isLower(reply.to())) {
             yielded = false;
@@ -107,7 +124,10 @@ public final class FastFailover {
         return Long.compareUnsigned(other, id) < 0;
     }
 
-    /** Tells whether a received message would let a campaign go on that this node has given up. */
+    /**
+     * Tells whether a received message grants a pre-vote to a campaign that this node has given up, and must therefore
+     * be dropped.
+     */
     public boolean ignores(Message message) {
         return state == State.CAMPAIGNING
                 && yielded
@@ -115,7 +135,10 @@ public final class FastFailover {
                 && !reply.reject();
     }
 
-    /** Does what is due. Called in each turn, after the messages. */
+    /**
+     * Forgets the leader or campaigns, if the time for that has come. Called in each turn of the loop, after the
+     * received messages.
+     */
     public void advance(long nowNanos) {
         if (restNanos(nowNanos) > 0) {
             return;
@@ -157,7 +180,9 @@ public final class FastFailover {
         campaigns++;
     }
 
-    /** The time until something is due; {@link Long#MAX_VALUE} if nothing is planned. */
+    /**
+     * Returns the time until the next step of the failover, or {@link Long#MAX_VALUE} if no failover is in progress.
+     */
     public long restNanos(long nowNanos) {
         return state == State.IDLE ? Long.MAX_VALUE : Math.max(0, dueNanos - nowNanos);
     }

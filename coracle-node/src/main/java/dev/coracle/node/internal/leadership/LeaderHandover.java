@@ -24,14 +24,20 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** How a leader ceases to lead: because it is asked to hand over or to step down, or because it cannot serve. The loop's. */
+/**
+ * Ends this node's leadership, either on a request to transfer it or to step down, or because the node is unfit to
+ * lead. Confined to the loop.
+ */
 public final class LeaderHandover {
     private static final Logger LOGGER = LoggerFactory.getLogger(Logging.NAME);
 
-    /** Election timeouts between two rounds of offers that nobody has taken. */
+    /** The pause, in election timeouts, after all voters have declined leadership and before they are asked again. */
     private static final int PAUSE_TIMEOUTS = 2;
 
-    /** How many times as long that pause gets, by doubling, for a leader that still serves: each offer holds up proposals. */
+    /**
+     * An unhealthy leader that still serves requests doubles the pause between rounds of leadership offers, up to this
+     * factor, because each offer holds up proposals.
+     */
     private static final int MAX_PAUSE_FACTOR = 32;
 
     private final long id;
@@ -42,25 +48,30 @@ public final class LeaderHandover {
     private final OutstandingWrites writes;
     private final OpenRequests openRequests;
 
-    /** The request under way, the only one; null if there is none, or none that {@link #check} has not ended yet. */
+    /**
+     * The request for the leadership transfer in progress, or null. {@link #answerFinishedRequests} clears it when the transfer ends.
+     */
     private Request.@Nullable Transfer transfer;
 
-    /** The request to step down that the core has followed, until the node's view shows that; null if there is none. */
+    /**
+     * The step-down request that the Raft core has carried out, or null. It is answered once {@link NodeState} shows
+     * the new role.
+     */
     private Request.@Nullable StepDown stepDown;
 
-    /** Whether leadership was handed on already because the disk hangs. */
+    /** Whether this leader has already tried to transfer leadership because its disk hangs. */
     private boolean triedTransfer;
 
-    /** The voters that were offered leadership in this round, and when the next offer may be made. */
+    /** The voters that have been offered leadership in the current round of offers. */
     private final Set<Long> offered = new TreeSet<>();
 
     private long nextOfferTick;
     private boolean offering;
 
-    /** By how much a leader that serves prolongs the current pause. */
+    /** The ticks added to the pause between rounds of leadership offers while this leader still serves requests. */
     private long extraPauseTicks;
 
-    /** Whether the current fault was logged. */
+    /** Whether the leader's current fault has been logged. */
     private boolean logged;
 
     public LeaderHandover(
@@ -79,7 +90,7 @@ public final class LeaderHandover {
         this.openRequests = openRequests;
     }
 
-    /** Begins what a leader is asked. */
+    /** Starts a requested leadership transfer. The request fails if another transfer is in progress. */
     public void transfer(Request.Transfer request) {
         if (request.target == id) {
             request.done(id);
@@ -94,11 +105,14 @@ public final class LeaderHandover {
         }
         core.transferLeader(request.target);
         transfer = request;
-        check();
+        answerFinishedRequests();
     }
 
-    /** Ends what succeeded, and a transfer that the core has given up. */
-    public void check() {
+    /**
+     * Answers the pending step-down or transfer request, if it has succeeded or the Raft core has given up the
+     * transfer.
+     */
+    public void answerFinishedRequests() {
         Request.StepDown accepted = stepDown;
         if (accepted != null && !nodeState.isLeader()) {
             stepDown = null;
@@ -115,7 +129,7 @@ public final class LeaderHandover {
         }
         long leaderNow = core.status().softState().leader();
         if (leaderNow != nodeState.leader()) {
-            return; // The node's view follows, and then this is called again.
+            return; // NodeState still shows the old leader. The loop calls this method again after updating it.
         }
         if (leaderNow == pending.target) {
             pending.done(leaderNow);
@@ -136,7 +150,7 @@ public final class LeaderHandover {
         openRequests.forget(pending);
     }
 
-    /** Steps down at once, if this node leads in the term that is meant. */
+    /** Steps down at once if this node leads in the requested term, and fails the request otherwise. */
     public void stepDown(Request.StepDown request) {
         SoftState soft = core.status().softState();
         if (soft.role() != RoleName.LEADER || core.status().hardState().term() != request.term) {
@@ -147,16 +161,16 @@ public final class LeaderHandover {
         stepDown = request;
     }
 
-    /** Gives leadership up, by entering the next term, as any server may at any time (§5.1). */
+    /** Gives up leadership by entering the next term, which Raft allows any server to do at any time (§5.1). */
     private void enterNextTerm() {
         long next = core.status().hardState().term() + 1;
         core.step(new Message.ForgetLeader(id, id, next));
     }
 
     /**
-     * A leader that can store nothing applies nothing and answers no proposal, though all else about it is well: another
-     * one does better. It hands leadership to the voter that has most of the log, however far that one is behind: to stay
-     * would be worse. It steps down if that fails.
+     * Gives up leadership if this leader's disk hangs, because it can then neither apply entries nor answer proposals.
+     * It first tries a transfer to the voter with the most entries, however far behind that voter is. If the transfer
+     * fails, it steps down.
      */
     public void leaveIfDiskHangs() {
         if (!nodeState.isLeader() || !writes.diskHangs()) {
@@ -169,7 +183,7 @@ public final class LeaderHandover {
         }
         Status.PeerProgress successor = successor(status, List.of());
         if (successor == null) {
-            return; // Nobody else can lead.
+            return; // There is no other voter that could lead.
         }
         if (triedTransfer) {
             LOGGER.warn("node {} steps down: its disk hangs, and no other node took over", id);
@@ -185,8 +199,9 @@ public final class LeaderHandover {
     }
 
     /**
-     * Steps down because this node has a fault and commits have stopped. The voters in reach may need a new snapshot, which this node
-     * cannot take, so they cannot accept an offer. A leader that is merely slow still commits, and stays.
+     * Steps down without a transfer, for a faulty leader whose commits have stalled. The reachable voters cannot take
+     * over by a transfer if they need a snapshot that this node cannot provide. A leader that is merely slow still
+     * commits, so this method is not called for it.
      */
     public void stepDownWithoutSuccessor(String fault) {
         if (core.leader() == id) {
@@ -197,11 +212,11 @@ public final class LeaderHandover {
     }
 
     /**
-     * Offers leadership to one voter after the other while this leader has a fault; each has an election timeout to take it.
-     * If all decline, this node stays: an election would bring no better leader.
+     * Offers leadership to one voter after another while this leader has a fault. Each voter has one election timeout
+     * to take over. If all decline, this node stays leader, since an election would not find a better one.
      *
      * @param fault why this node should not lead, or null
-     * @param serves whether it commits and applies entries in spite of that
+     * @param serves whether this node still commits and applies entries despite the fault
      */
     public void offerLeadership(@Nullable String fault, boolean serves) {
         if (offering && core.status().transferee() == RawNode.NONE) {
@@ -236,8 +251,9 @@ public final class LeaderHandover {
     }
 
     /**
-     * During a transfer the core drops its own proposal to leave a joint configuration, and repeats it only when another entry
-     * is applied. After a failed transfer, an idle cluster needs that entry.
+     * Proposes an empty entry after a failed transfer, if a joint configuration is waiting to be left automatically.
+     * During a transfer the Raft core drops its proposal to leave, and retries only when another entry is applied,
+     * which never happens in an idle cluster.
      */
     private void resumeLeavingJoint() {
         if (nodeState.configuration().autoLeave()) {
@@ -245,12 +261,15 @@ public final class LeaderHandover {
         }
     }
 
-    /** Tells whether an offer is open, during which the core takes no proposals. */
+    /**
+     * Tells whether this leader is offering leadership to another voter. The Raft core accepts no proposals during that
+     * time.
+     */
     public boolean isOffering() {
         return offering;
     }
 
-    /** The other voter that has most of the log, or null. */
+    /** Returns the other voter with the highest match index that is not excluded, or null if there is none. */
     private Status.@Nullable PeerProgress successor(Status status, Collection<Long> excluded) {
         Status.PeerProgress best = null;
         for (Status.PeerProgress peer : status.progress()) {

@@ -58,15 +58,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The consensus thread's work, and the only user of the core: time, messages and requests go in, writes, messages and
- * committed entries come out. No user code runs here but replies, and nothing waits.
+ * The agent that drives the Raft core. It feeds ticks, messages and requests into the core, and distributes the
+ * resulting writes, messages and committed entries. It never blocks, and does not apply commands. Only the loop and its
+ * parts use the core.
  *
- * <p>A {@link #turn} reads from top to bottom, and so do the methods that it calls: what the other agents have done, time,
- * messages, requests, and then what the core wants done. What must be remembered from turn to turn is in the classes of
- * the fields, each with its invariant.
+ * <p>This class wires those parts together and defines the order of a {@link #turn}: first the results of the other
+ * agents, then ticks, received messages and requests, and finally the core's output. The parts hold all state that
+ * lasts from one turn to the next.
  *
- * <p>The log in memory holds exactly what the storage writer has made durable: it changes when a write comes back, in
- * the order of the writes, and before the core hears of it.
+ * <p>Invariant: the {@link StoredLog} holds exactly the writes that the storage writer has completed. It is updated in
+ * the order of the writes, and before the core is told of each.
  */
 public final class Loop extends NodeAgent {
     private final long id;
@@ -245,41 +246,46 @@ public final class Loop extends NodeAgent {
     @Override
     public long restNanos(long nowNanos) {
         if (lifecycle.hasStopped()) {
-            // After a stop nothing leaves any more, so it must not keep the thread busy.
+            // A stopped node never sends its delayed messages or proposals, so their timers must not keep the thread
+            // awake.
             return Long.MAX_VALUE;
         }
         return Math.min(
                 outbox.restNanos(nowNanos), Math.min(batchingDelay.restNanos(nowNanos), failover.restNanos(nowNanos)));
     }
 
-    /** Runs the loop on this thread if nobody else does, and sees to it that it is run otherwise. */
+    /**
+     * Runs the loop on the calling thread if no other thread is running it. Otherwise it ensures that the loop takes
+     * another turn.
+     */
     public void help() {
         help.run();
     }
 
     @Override
     protected int turn(long nowNanos) {
-        // Without room for one more write the core must not be asked for work, and so it must not be given any: the
-        // node stands still, as if its process were stopped, and counts the time as passed when it goes on.
+        // If the storage writer has no room for another write, the core's output cannot be handled, so the core gets no
+        // input either. The node acts like a paused process, and catches up on the ticks when it continues.
         boolean room = writes.hasRoom();
         int work = takeWritten(nowNanos) + takeApplied(nowNanos) + snapshots.takeResult();
         if (room) {
             work += tick(nowNanos) + takeFetched() + transportEvents.take(nowNanos) + messageIntake.take(nowNanos);
         }
-        // Also without room, or it would stay due and keep the thread busy. A pre-vote needs no write.
+        // This runs even without room for writes, because an overdue step would keep the thread spinning. A pre-vote
+        // needs no write.
         failover.advance(nowNanos);
         work += requestIntake.take(nowNanos) + dispatcher.dispatch(room, nowNanos);
         work += handleReadies(nowNanos);
         snapshots.startDueWork(nowNanos);
         compaction.compact();
         if (applier.changesMembers()) {
-            // Before the applier hears of it: who is removed shall still be told that it is, and the applier's user may
-            // close the connection.
+            // Send the commit index before the applier sees the configuration change. The application may then close
+            // the connection to a removed member, which must first learn of its removal.
             outbox.sendCommitUpdates();
             outbox.flush();
         }
         readsAtIndex.queueReached();
-        // The applier begins while the messages leave.
+        // Wake the applier first, so that it works while the messages are being sent.
         applier.feed();
         if (outbox.restNanos(nowNanos) == 0) {
             outbox.sendCommitUpdates();
@@ -292,7 +298,7 @@ public final class Loop extends NodeAgent {
         return work;
     }
 
-    // ---- what comes back from the other agents
+    // ---- results of the other agents
 
     private int takeWritten(long nowNanos) {
         int count = 0;
@@ -373,7 +379,7 @@ public final class Loop extends NodeAgent {
         return count;
     }
 
-    // ---- time
+    // ---- ticks
 
     private int tick(long nowNanos) {
         int due = ticks.takeDue(nowNanos);
@@ -387,13 +393,13 @@ public final class Loop extends NodeAgent {
             commitStalls.tick();
             electionPolicy.tick();
             if (nodeState.isLeader() || !writes.diskHangs()) {
-                // Else it would campaign, and could not make its vote durable.
+                // A follower with a hung disk gets no ticks: it would campaign, but could not persist its own vote.
                 core.tick();
             }
         }
         snapshots.replaceIfStoreNeedsRoom();
         writes.addPostponed();
-        handover.check();
+        handover.answerFinishedRequests();
         handover.leaveIfDiskHangs();
 
         String fault = health.fault();
@@ -407,7 +413,7 @@ public final class Loop extends NodeAgent {
         return due;
     }
 
-    // ---- what the core wants done
+    // ---- output of the Raft core
 
     private int handleReadies(long nowNanos) {
         int count = 0;
@@ -431,7 +437,7 @@ public final class Loop extends NodeAgent {
             if (nodeState.knowsLeader()) {
                 reads.leaderChanged();
             }
-            handover.check();
+            handover.answerFinishedRequests();
         }
         List<ReadState> readStates = ready.readStates();
         for (int i = 0; i < readStates.size(); i++) {
@@ -466,12 +472,16 @@ public final class Loop extends NodeAgent {
         reads.queueReached();
     }
 
-    /** A follower's core passes these on, but a connection speaks for one node. The asker repeats it to the new leader. */
+    /**
+     * Tells whether a message is another node's ReadIndex request that the Raft core wants to forward to the leader. It
+     * is dropped, because a connection carries only its own node's messages. The other node will retry with the new
+     * leader.
+     */
     private boolean isForwardedReadIndex(Message message) {
         return message instanceof Message.ReadIndex && message.from() != id;
     }
 
-    /** Ends every request. */
+    /** Fails all unfinished requests, and releases any state that was pinned for a snapshot. */
     @Override
     protected int afterStop() {
         int count = requestIntake.failAll(lifecycle.stoppedFailure());

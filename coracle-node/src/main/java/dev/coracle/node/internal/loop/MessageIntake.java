@@ -23,7 +23,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Passes messages from the inbox to the core, except those that the node drops or answers itself. Confined to the loop. */
+/**
+ * Passes received messages from the inbox to the Raft core, except those that the node drops or answers itself.
+ * Confined to the loop.
+ */
 final class MessageIntake {
     /** The maximum number of messages that one turn of the loop takes. */
     private static final int TURN_LIMIT = 1024;
@@ -90,7 +93,8 @@ final class MessageIntake {
             }
             count++;
             peers.received(message, nowNanos);
-            // Dropping an append is safe, and keeps the heartbeats behind it from waiting for the disk.
+            // While the disk is behind, drop appends so that later heartbeats need not wait for it. This is safe,
+            // because the leader sends the entries again.
             boolean diskBusy = message instanceof Message.Append && !writes.hasRoomForEntries();
             if (!diskBusy
                     && !committed.wouldBeOvertakenBy(message)
@@ -122,7 +126,7 @@ final class MessageIntake {
         return snapshot == null ? inbox.poll() : snapshot;
     }
 
-    /** Answers another node's question from the lease, if there is one. */
+    /** Answers a follower's ReadIndex request from this leader's lease if possible, and returns whether it did. */
     private boolean isAnsweredFromLease(Message message, long nowNanos) {
         Message.ReadIndexReply answer = reads.answerFromLease(message);
         if (answer == null) {
@@ -132,7 +136,10 @@ final class MessageIntake {
         return true;
     }
 
-    /** What this node would not propose it does not take from others either. */
+    /**
+     * Tells whether a peer's proposal contains a {@code ConfChangeV2} that some members would ignore. The node drops
+     * such a proposal, just as it refuses a local one.
+     */
     private boolean proposesUnsupportedChange(Message message) {
         if (supportsConfChangeV2 || !(message instanceof Message.Propose)) {
             return false;

@@ -12,7 +12,10 @@ import dev.coracle.node.internal.request.OpenRequests;
 import dev.coracle.node.internal.request.Request;
 import dev.coracle.node.internal.storage.OutstandingWrites;
 
-/** Starts the requests that need a leader: proposals, configuration changes, linearizable reads and leadership transfers. Confined to the loop. */
+/**
+ * Starts the requests that need a leader: proposals, configuration changes, linearizable reads and leadership
+ * transfers. Confined to the loop.
+ */
 final class RequestDispatcher {
     private final long id;
     private final LogStore store;
@@ -72,7 +75,8 @@ final class RequestDispatcher {
     }
 
     private int proposeWaiting() {
-        // Proposals wait for the outcome of an offer, unless a full disk refuses them anyway.
+        // While leadership is being offered to another voter, proposals wait for the outcome, unless a full disk would
+        // refuse them anyway.
         boolean held = handover.isOffering() && store.hasSpace();
         return proposer.proposeWaiting(nodeState.leader(), writes.hasRoomForEntries() && !held);
     }
@@ -89,8 +93,8 @@ final class RequestDispatcher {
             } else if (nodeState.leader() != id) {
                 openRequests.failNotLeader(request, nodeState.leader());
             } else if (request instanceof Request.Transfer transfer) {
-                // Behind the proposals that are here, which a transfer under way would refuse. Those that find no room
-                // in this turn are refused, for certain not done.
+                // Propose the waiting commands first, because the core refuses proposals during a transfer. Those that
+                // do not fit into this turn are refused later, and can safely be retried.
                 proposeWaiting();
                 proposer.proposeBatch();
                 handover.transfer(transfer);

@@ -19,7 +19,10 @@ import dev.coracle.raft.ConfState;
 import dev.coracle.raft.RawNode;
 import java.util.List;
 
-/** Takes callers' requests from the request queue. A request that needs a leader is left for the {@link RequestDispatcher}, and any other request is served at once. Confined to the loop. */
+/**
+ * Takes callers' requests from the request queue. A request that needs a leader is left for the
+ * {@link RequestDispatcher}, and any other request is served at once. Confined to the loop.
+ */
 final class RequestIntake {
     /** The maximum number of requests that one turn of the loop takes. */
     private static final int TURN_LIMIT = 1024;
@@ -90,7 +93,7 @@ final class RequestIntake {
         return count;
     }
 
-    /** What needs no leader is served at once. */
+    /** Serves a request that does not need a leader, or passes it to the part of the loop that will. */
     private void serve(Request<?> request, long nowNanos) {
         if (request instanceof Request.ReadAt read) {
             readsAtIndex.add(read);
@@ -102,7 +105,8 @@ final class RequestIntake {
             askStatus.done(statusReporter.status(nowNanos));
             openRequests.forget(request);
         } else if (request instanceof Request.Campaign campaign) {
-            // Alone, it has nobody to wait for, unless a leader of the members before still counts on it.
+            // A leader's lease may depend on this node not campaigning yet. A sole voter is exempt, unless it still
+            // knows a leader from an earlier configuration.
             boolean bound = promise.isBinding() && (nodeState.knowsLeader() || !isOnlyVoter());
             if (!bound) {
                 core.campaign();

@@ -12,7 +12,10 @@ import dev.coracle.raft.Message;
 import dev.coracle.raft.RawNode;
 import java.util.Map;
 
-/** Handles what the transport delivers besides messages: heartbeat notes, the results of snapshot transfers, and reports of unreachable peers. Confined to the loop. */
+/**
+ * Handles what the transport delivers besides messages: heartbeat notes, the results of snapshot transfers, and reports
+ * of unreachable peers. Confined to the loop.
+ */
 final class TransportEvents {
     /** The maximum number of reports about peers that one turn of the loop takes. */
     private static final int TURN_LIMIT = 1024;

@@ -6,23 +6,24 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Appends without entries: all that they say is how far the log is committed. They wait a moment, for the next message to the
- * same follower is hardly ever far, and under load no follower wakes up for such news alone.
+ * Briefly delays commit updates, which are appends without entries that only tell a follower the commit index. Under
+ * load another append follows soon and makes the update unnecessary, which saves the follower a wake-up. Confined to
+ * the loop.
  *
- * <p>Invariant: at most one a follower waits, its newest, and an append that leaves after it replaces it. To the core
- * that is as if the network had lost one, which it may at any time.
+ * <p>Invariant: at most one update waits for each follower, and any later append to that follower replaces it. To the
+ * Raft core this looks like a lost message, which it tolerates.
  */
 final class DelayedCommitUpdates {
-    /** How long news may wait: about as long as a slow disk takes for a write. */
+    /** The longest delay of a commit update, which is about the duration of one write to a slow disk. */
     private static final long WAIT_NANOS = 1_000_000;
 
-    /** In the order in which they leave. */
+    /** The delayed updates, in the order in which they will be sent. */
     private final List<Message.Append> waiting = new ArrayList<>();
 
-    /** When the first of them leaves at the latest. */
+    /** The time at which the delayed updates must be sent. */
     private long dueNanos;
 
-    /** Keeps a message if it is such news, and tells whether it did. */
+    /** Delays the message if it is an append without entries, and returns whether it did. */
     boolean maybeDelay(Message message, long nowNanos) {
         if (!(message instanceof Message.Append append) || !append.entries().isEmpty()) {
             return false;
@@ -35,7 +36,7 @@ final class DelayedCommitUpdates {
         return true;
     }
 
-    /** The news for a follower, which wait no more; null if there are none. */
+    /** Removes and returns the delayed update for a follower, or null if there is none. */
     Message.@Nullable Append take(long follower) {
         for (int i = 0; i < waiting.size(); i++) {
             if (waiting.get(i).to() == follower) {
@@ -45,12 +46,12 @@ final class DelayedCommitUpdates {
         return null;
     }
 
-    /** Any news; null if there are none. */
+    /** Removes and returns the oldest delayed update, or null if there is none. */
     Message.@Nullable Append takeAny() {
         return waiting.isEmpty() ? null : waiting.remove(0);
     }
 
-    /** How long news may still wait; {@link Long#MAX_VALUE} if there are none. */
+    /** Returns the time until the delayed updates must be sent, or {@link Long#MAX_VALUE} if there are none. */
     long restNanos(long nowNanos) {
         return waiting.isEmpty() ? Long.MAX_VALUE : Math.max(0, dueNanos - nowNanos);
     }

@@ -19,20 +19,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where messages from the network wait for the loop. Bounded by number and bytes; full, it asks the transport to pause.
- * What makes no sense is refused here, so that nothing from outside can break an invariant of the core.
+ * The queue in which received messages wait for the loop. It is bounded in count and in bytes, and asks the transport
+ * to pause when it is full. Invalid messages are refused here, so that no input from the network can break an invariant
+ * of the Raft core.
  */
 public final class Inbox implements Transport.Inbound {
     private static final Logger LOGGER = LoggerFactory.getLogger(Logging.NAME);
-    /** What a message counts besides its entries. */
+    /** The bytes that each message counts against the size limit in addition to its entries. */
     private static final int OVERHEAD_BYTES = 128;
-    /** From how many nodes notes are kept until the loop's next turn. */
+    /** The maximum number of senders whose heartbeat notes are kept until the loop's next turn. */
     private static final int MAX_NOTES = 64;
 
-    /** How many messages of stored snapshots may wait. A transport receives only a few at once. */
+    /**
+     * The maximum number of waiting {@code InstallSnapshot} messages. A transport receives only a few snapshots at
+     * once.
+     */
     private static final int MAX_SNAPSHOTS = 64;
 
-    /** The message of a snapshot that a transport has stored. The core must not see one that is refused. */
+    /**
+     * The message of a snapshot whose data the transport has already stored. If the message was refused as invalid, the
+     * Raft core must not see it, and the data must be deleted.
+     */
     public record ReceivedSnapshot(Message.InstallSnapshot message, boolean refused) {}
 
     private final long group;
@@ -41,15 +48,19 @@ public final class Inbox implements Transport.Inbound {
     private final Lifecycle lifecycle;
     private final MpscAtomicArrayQueue<Message> messages;
 
-    /** Apart from the other messages, so that a full queue costs no transfer and leaves no snapshot unaccounted for. */
+    /**
+     * Snapshot messages have their own queue. If a full message queue rejected one, its transfer would be wasted, and
+     * the node would not know of the stored data.
+     */
     private final MpscAtomicArrayQueue<ReceivedSnapshot> snapshots = new MpscAtomicArrayQueue<>(MAX_SNAPSHOTS);
 
     private final AtomicLong bytes = new AtomicLong();
     private final AtomicLong refused = new AtomicLong();
 
     /**
-     * Reports on peers, the last one of a kind a peer: they must not get lost when the queue is full, since the leader
-     * sends nothing to a peer while it waits for the end of a snapshot. Sorted, so that a run can be repeated.
+     * The latest report that each peer is unreachable. This map and the next are separate from the message queue so
+     * that reports are never dropped: a leader sends a peer no entries until it learns how a snapshot transfer ended.
+     * Both maps are sorted to keep simulations deterministic.
      */
     private final ConcurrentSkipListMap<Long, Message> unreachable = new ConcurrentSkipListMap<>();
 
@@ -58,7 +69,7 @@ public final class Inbox implements Transport.Inbound {
     /** The peers that have refused a connection since the loop's last turn. */
     private final ConcurrentSkipListSet<Long> refusals = new ConcurrentSkipListSet<>();
 
-    /** The last note of each peer: an older one is of no interest. */
+    /** The latest heartbeat note from each peer, which supersedes any earlier one. */
     private final ConcurrentSkipListMap<Long, byte[]> notes = new ConcurrentSkipListMap<>();
 
     private volatile Runnable wakeUp = () -> {};
@@ -151,19 +162,21 @@ public final class Inbox implements Transport.Inbound {
     @Override
     public void offerNote(long messageGroup, long from, byte[] note) {
         boolean valid = messageGroup == group && from != id && note.length <= HeartbeatNotes.MOST_BYTES;
-        // Whoever may talk to this node may be no member, and there may be any number of those.
+        // Limit the number of senders, since any number of nodes that are not members may send notes.
         if (valid && (notes.size() < MAX_NOTES || notes.containsKey(from))) {
             notes.put(from, note);
             wakeUp.run();
         }
     }
 
-    /** The next note with its sender, or null. Called by the loop. */
+    /**
+     * Removes and returns a heartbeat note with its sender's id, or null if there is none. Only the loop calls this.
+     */
     public Map.@Nullable Entry<Long, byte[]> pollNote() {
         return notes.pollFirstEntry();
     }
 
-    /** The next message, or null. Called by the loop. */
+    /** Removes and returns the next message, or null if there is none. Only the loop calls this. */
     @Nullable
     public Message poll() {
         Message message = messages.poll();
@@ -173,13 +186,16 @@ public final class Inbox implements Transport.Inbound {
         return message;
     }
 
-    /** The next snapshot, or null. Called by the loop. */
+    /** Removes and returns the next received snapshot, or null if there is none. Only the loop calls this. */
     @Nullable
     public ReceivedSnapshot pollSnapshot() {
         return snapshots.poll();
     }
 
-    /** The next report on a peer, or null. Called by the loop. */
+    /**
+     * Removes and returns a report of a finished snapshot transfer or an unreachable peer, or null if there is none.
+     * Only the loop calls this.
+     */
     @Nullable
     public Message pollReport() {
         Map.Entry<Long, Message> report = snapshotStatus.pollFirstEntry();
@@ -189,13 +205,16 @@ public final class Inbox implements Transport.Inbound {
         return report == null ? null : report.getValue();
     }
 
-    /** The next peer that has refused a connection, or null. Called by the loop. */
+    /**
+     * Removes and returns the id of a peer that has refused a connection, or null if there is none. Only the loop calls
+     * this.
+     */
     @Nullable
     public Long pollRefusal() {
         return refusals.pollFirst();
     }
 
-    /** The number of messages that were refused. */
+    /** Returns the number of messages that were refused as invalid. */
     public long refused() {
         return refused.get();
     }
@@ -214,7 +233,8 @@ public final class Inbox implements Transport.Inbound {
         if (from == RawNode.NONE || from == RawNode.APPEND_THREAD || from == RawNode.APPLY_THREAD || from == id) {
             return "no other node has the id of its sender";
         }
-        // Without a term a message would be taken as valid in any, which only a request that may be forwarded is.
+        // The core skips its term check for term 0. Only the requests that a follower may forward are allowed to have
+        // no term.
         if (message.term() == 0 && !(message instanceof Message.Propose) && !(message instanceof Message.ReadIndex)) {
             return "term: 0 is no server's";
         }

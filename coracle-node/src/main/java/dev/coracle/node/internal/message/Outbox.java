@@ -14,7 +14,10 @@ import dev.coracle.raft.Message;
 import dev.coracle.raft.RawNode;
 import org.jspecify.annotations.Nullable;
 
-/** Passes outgoing messages to the transport, with the lease waivers and heartbeat notes that the node adds to them. Confined to the loop. */
+/**
+ * Passes outgoing messages to the transport, after adding lease waivers and heartbeat notes to them. Confined to the
+ * loop.
+ */
 public final class Outbox {
     private final long group;
     private final long id;
@@ -51,7 +54,7 @@ public final class Outbox {
         this.failover = failover;
     }
 
-    /** Sends a message to a peer, or passes it to the core if it is addressed to this node. */
+    /** Sends a message to a peer, or passes it to the Raft core if it is addressed to this node. */
     public void deliver(Message message, long nowNanos) {
         if (message.to() == id) {
             core.step(message);
@@ -101,6 +104,7 @@ public final class Outbox {
         }
     }
 
+    /** Makes the transport send the messages that were queued since the last flush, if there are any. */
     public void flush() {
         if (needsFlush) {
             needsFlush = false;

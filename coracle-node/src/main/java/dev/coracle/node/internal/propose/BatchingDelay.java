@@ -1,71 +1,82 @@
 package dev.coracle.node.internal.propose;
 
 /**
- * Lets a leader's proposals wait for others that are about to come, so that one write and one message carry all of them.
+ * Delays a leader's proposals when more are about to arrive, so that one disk write and one message can carry them all.
+ * Confined to the loop.
  *
- * <p>Callers that send a command, wait for its answer and send the next one come back together, right after a commit. Two
- * groups of such callers would take turns for ever, each waiting for the writes of the other. So proposals wait until what is
- * under way is committed and the callers that were answered are back.
+ * <p>Callers that send their next command as soon as the previous one is answered all return right after a commit. Two
+ * groups of such callers would alternate forever, each waiting for the other's write. So proposals wait until the
+ * entries in flight are committed, and the callers of those entries have proposed again.
  *
- * <p>Other callers take their time, and the wait was in vain. The next one comes later and later then, so that all waits
- * together cost next to nothing.
+ * <p>If the callers do not return in time, the delay was wasted. Delaying is then suspended for longer and longer
+ * periods, so that wasted delays cost almost nothing in total.
  */
 public final class BatchingDelay {
-    /** The longest wait: about two writes to a slow disk. */
+    /** The longest delay of a proposal, which is about the duration of two writes to a slow disk. */
     private static final long MAX_WAIT_NANOS = 10_000_000;
 
-    /** The share of the callers that is not waited for, as its inverse. */
+    /**
+     * The delay ends once the callers that are still expected are at most the waiting proposals divided by this number.
+     */
     private static final int STRAGGLER_DIVISOR = 8;
 
-    /** Answered callers are expected back within this share of the time that the commit took, as its inverse. */
+    /**
+     * After a commit, its callers are expected to propose again within the commit's duration divided by this number.
+     */
     private static final int RETURN_TIME_DIVISOR = 4;
 
-    /** The same where a commit takes no time: two threads have to wake up. */
+    /** The minimum time that callers are given to propose again after a commit. It allows for two thread wake-ups. */
     private static final long MIN_RETURN_NANOS = 200_000;
 
-    /** The longest pause after a wait in vain, in lengths of that wait. */
+    /** The longest suspension after a wasted delay, as a multiple of that delay's length. */
     private static final int MAX_PAUSE_FACTOR = 1024;
 
-    /** How many callers were answered since proposals were last let go, and are not back. */
+    /** The number of callers that were answered since the last batch was released, and have not proposed again yet. */
     private int expectedCallers;
 
-    /** How many proposals came since then. Those before them may leave, even if one turn does not take all. */
+    /**
+     * The number of proposals that arrived since the last batch was released. Older proposals are not delayed again,
+     * even if they did not all fit into that batch.
+     */
     private int arrived;
 
-    /** Until when those are expected. */
+    /** The time by which the answered callers are expected to have proposed again. */
     private long returnNanos;
 
-    /** When proposals were last let go. */
+    /** The time at which the last batch of proposals was released. */
     private long releasedNanos;
 
-    /** Whether proposals wait; since when, and until when at most. */
+    /** Whether proposals are being delayed. The next two fields hold the start and the latest end of that delay. */
     private boolean waiting;
 
     private long waitStartNanos;
     private long waitEndNanos;
 
-    /** The next pause, in lengths of a wait. It grows faster than it shrinks, so two of three waits must pay. */
+    /**
+     * How long delaying is suspended after a wasted delay, as a multiple of that delay's length. A wasted delay
+     * quadruples the factor and a useful one halves it, so it stays low only if two of three delays are useful.
+     */
     private int pauseFactor = 1;
 
     private long pauseEndNanos;
 
-    /** Notes that callers are answered. */
+    /** Records that the proposals of this many callers were committed, so those callers may soon propose again. */
     void answered(int callers, long nowNanos) {
         expectedCallers += callers;
         returnNanos = nowNanos + Math.max((nowNanos - releasedNanos) / RETURN_TIME_DIVISOR, MIN_RETURN_NANOS);
     }
 
-    /** Notes that a caller has sent a command. */
+    /** Records the arrival of a proposal. */
     public void arrived() {
         arrived++;
         expectedCallers = Math.max(0, expectedCallers - 1);
     }
 
     /**
-     * Tells whether the proposals that are there shall wait. Asked in each turn.
+     * Tells whether the waiting proposals should be delayed further. Called in each turn of the loop.
      *
-     * @param ready the number of proposals that could leave
-     * @param underWay the number of those in the log that are not committed
+     * @param ready the number of proposals that could be added to the log now
+     * @param uncommitted the number of proposals that are in the log but not yet committed
      */
     public boolean shouldWait(int ready, int uncommitted, long nowNanos) {
         if (ready == 0) {
@@ -106,7 +117,7 @@ public final class BatchingDelay {
         return false;
     }
 
-    /** How long the proposals may still wait; {@link Long#MAX_VALUE} if none do. */
+    /** Returns the remaining delay of the waiting proposals, or {@link Long#MAX_VALUE} if none are being delayed. */
     public long restNanos(long nowNanos) {
         return waiting ? Math.max(0, waitEndNanos - nowNanos) : Long.MAX_VALUE;
     }

@@ -28,7 +28,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Matches committed entries with the requests that proposed them, applies configuration changes to the core, and queues the entries for the applier. Confined to the loop. */
+/**
+ * Matches committed entries with the requests that proposed them, applies configuration changes to the Raft core, and
+ * queues the entries for the applier. Confined to the loop.
+ */
 public final class CommitHandler {
     private static final Logger LOGGER = LoggerFactory.getLogger(Logging.NAME);
 
@@ -71,7 +74,10 @@ public final class CommitHandler {
         this.schedule = schedule;
     }
 
-    /** Takes entries that the core has committed, and queues them for the applier unless they must wait for the disk. */
+    /**
+     * Queues newly committed entries for the applier. A configuration change, and the entries after it, first wait
+     * until its commit index is on disk.
+     */
     public void onCommitted(Message.StorageApply apply, long nowNanos) {
         committed.add(apply);
         releaseCommitted(nowNanos);
@@ -85,7 +91,7 @@ public final class CommitHandler {
         applier.restore(snapshot);
     }
 
-    /** Queues the committed entries that need not wait for the disk. */
+    /** Queues for the applier the committed entries that are no longer waiting for a commit index to reach the disk. */
     public void releaseCommitted(long nowNanos) {
         Message.StorageApply next = committed.poll();
         while (next != null) {
@@ -96,7 +102,7 @@ public final class CommitHandler {
 
     /**
      * Queues committed entries for the applier, each with the request that waits for it. Configuration changes take
-     * effect here, in the order of the log; the applier only notes them.
+     * effect here, in log order; the applier only reports them to the state machine.
      */
     private void queueCommitted(Message.StorageApply apply, long nowNanos) {
         List<Entry> entries = apply.entries();
@@ -132,9 +138,11 @@ public final class CommitHandler {
     }
 
     /**
-     * Every node comes to the same result here, since all see the same changes in the same order. A node that
-     * has joined a cluster of raft-rs's dialect begins with newer members than its log does. An old change may not fit these
-     * and is refused; that does no harm, as the last change that names a member decides about it.
+     * Applies a committed configuration change to the Raft core, or refuses it if it is invalid. All nodes see the same
+     * changes in the same order, so they all reach the same result.
+     *
+     * <p>One exception is harmless. A node that joins a raft-rs cluster starts with a configuration that is newer than
+     * its log, so it may refuse an old change. The last change that names a member still decides that member's role.
      */
     private ApplyWork.Change applyConfigurationChange(Entry entry, Request.@Nullable Replicated<?> request) {
         String reason;
@@ -142,7 +150,7 @@ public final class CommitHandler {
             ConfChangeV2 change = codec.decode(entry);
             ConfState configuration = core.applyConfChange(change);
             nodeState.setConfiguration(configuration);
-            lease.interrupt();
+            lease.suspend();
             if (request instanceof Request.Configuration waitingRequest) {
                 waitingRequest.setResult(configuration);
             }

@@ -10,27 +10,32 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The requests whose entries are in the log, or were, and are not applied yet. They outlive leadership: only what is
- * applied at its index decides whether an entry is done or lost.
+ * Tracks the requests whose entries were added to the log and are not yet committed. They stay here after a loss of
+ * leadership, because only the entry committed at a request's index shows whether the request succeeded. Confined to
+ * the loop.
  */
 public final class PendingProposals {
-    /** Ascending by index. */
+    /** The pending requests that no later request has displaced, in ascending order of index. */
     private final ArrayDeque<Request.Replicated<?>> current = new ArrayDeque<>();
 
     /**
-     * Requests of an earlier leadership whose places were taken by newer ones in this node's own log. Another node's log
-     * may still hold their entries and win, so they are not lost before something is applied there.
+     * Requests from an earlier term whose indexes this node has reused for newer proposals. Another node may still hold
+     * their entries and become leader, so they cannot be failed until an entry is committed at their index.
      */
     private final List<Request.Replicated<?>> overtaken = new ArrayList<>();
 
     private final Consumer<Request.Replicated<?>> lost;
 
-    /** @param lost is shown each request in whose place another entry was applied */
+    /**
+     * Creates an empty tracker.
+     *
+     * @param lost called for each request at whose index a different entry was committed
+     */
     public PendingProposals(Consumer<Request.Replicated<?>> lost) {
         this.lost = lost;
     }
 
-    /** Adds a request that has its place. */
+    /** Adds a request that has been given a term and an index in the log. */
     public void add(Request.Replicated<?> request) {
         Request.Replicated<?> last = current.peekLast();
         while (last != null && last.index() >= request.index()) {
@@ -40,7 +45,10 @@ public final class PendingProposals {
         current.addLast(request);
     }
 
-    /** Removes and returns the request for the entry that is committed at its place; the others there are lost. */
+    /**
+     * Removes and returns the request that proposed the committed entry with this term and index, or null if there is
+     * none. Other requests at that index are reported as lost.
+     */
     public Request.@Nullable Replicated<?> take(long term, long index) {
         Request.Replicated<?> found = null;
         Request.Replicated<?> first = current.peekFirst();
@@ -61,7 +69,10 @@ public final class PendingProposals {
         return found;
     }
 
-    /** Removes the requests up to {@code index}, whose entries a snapshot has swallowed. */
+    /**
+     * Removes the requests up to {@code index}, whose entries a leader's snapshot has replaced, and passes each to
+     * {@code skipped}.
+     */
     void skipTo(long index, Consumer<Request.Replicated<?>> skipped) {
         Request.Replicated<?> first = current.peekFirst();
         while (first != null && first.index() <= index) {
@@ -85,7 +96,7 @@ public final class PendingProposals {
         return false;
     }
 
-    /** The number of requests, those included whose deadline has passed. */
+    /** Returns the number of pending requests, including those whose deadline has passed. */
     public int size() {
         return current.size() + overtaken.size();
     }

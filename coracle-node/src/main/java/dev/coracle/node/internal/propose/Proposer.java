@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Brings requests into the log of a leader: the proposals of a turn together, configuration changes one by one, and all
- * in the order in which they come. The loop's.
+ * Adds requests to a leader's log in the order of their arrival. Commands are proposed in batches, and configuration
+ * changes one at a time. Confined to the loop.
  */
 public final class Proposer {
     private final NodeSettings settings;
@@ -25,13 +25,20 @@ public final class Proposer {
     private final OpenRequests openRequests;
     private final PendingProposals pending;
 
-    /** What is proposed next, and for whom: as many entries as requests, of {@code batchBytes} in all. */
+    /**
+     * The entries of the next batch to propose. {@code batchRequests} holds their requests in the same order, and
+     * {@code batchBytes} their total size.
+     */
     private final List<Entry> batch = new ArrayList<>();
 
     private final List<Request.Proposal> batchRequests = new ArrayList<>();
     private long batchBytes;
 
-    /** @param pending takes the requests that have got their place in the log */
+    /**
+     * Creates a proposer.
+     *
+     * @param pending receives each request once its entry is in the log
+     */
     public Proposer(
             NodeSettings settings, RawNode core, LogStore store, OpenRequests openRequests, PendingProposals pending) {
         this.settings = settings;
@@ -42,11 +49,11 @@ public final class Proposer {
     }
 
     /**
-     * Proposes the requests for the log that wait, the last of them with the next {@link #proposeBatch}, until a batch is
-     * full; fails them if another node leads.
+     * Takes waiting commands and configuration changes until the batch is full, or fails them if another node leads.
+     * The caller must then call {@link #proposeBatch} to propose the last commands.
      *
-     * @param hasRoom whether the disk takes more entries; without it, a leader's requests wait on
-     * @return how many wait no more
+     * @param hasRoom whether the disk can take more entries; if not, a leader's requests keep waiting
+     * @return the number of requests taken from the waiting queue
      */
     public int proposeWaiting(long leader, boolean hasRoom) {
         boolean isLeader = leader == settings.id;
@@ -79,7 +86,7 @@ public final class Proposer {
         batchBytes += proposal.entry.encodedSize();
     }
 
-    /** Proposes the batch, if there is one. */
+    /** Proposes the collected commands to the Raft core, if there are any. */
     public void proposeBatch() {
         if (batch.isEmpty()) {
             return;
@@ -93,7 +100,7 @@ public final class Proposer {
         batchBytes = 0;
     }
 
-    /** Proposes a configuration change, behind the batch. */
+    /** Proposes a configuration change, after the commands that arrived before it. */
     private void propose(Request.Configuration request) {
         proposeBatch();
         if (request.expected != null
@@ -108,7 +115,10 @@ public final class Proposer {
         handleOutcome(request, proposal, 0);
     }
 
-    /** Keeps a request that has its place in the log, and ends it otherwise. */
+    /**
+     * Tracks a request whose entry the Raft core has appended. Otherwise the request fails, or waits again if there is
+     * no leader.
+     */
     private void handleOutcome(Request.Replicated<?> request, Proposal proposal, int position) {
         switch (proposal.outcome()) {
             case APPENDED -> {
@@ -125,7 +135,7 @@ public final class Proposer {
                         Failures.of(Failure.Kind.CHANGE_PENDING, "the configuration is joint and must be left first"));
             case REFUSED_NOT_JOINT -> refuse(request, "the configuration is not joint");
             case DROPPED_MALFORMED -> refuse(request, "the change cannot be read");
-            case DROPPED_NO_LEADER -> openRequests.waiting().addLast(request); // It was lost since the last turn.
+            case DROPPED_NO_LEADER -> openRequests.waiting().addLast(request); // The leader was lost during this turn.
             case DROPPED_NOT_LEADER, DROPPED_NOT_MEMBER ->
                 openRequests.failNotLeader(request, core.status().softState().leader());
             case DROPPED_TRANSFERRING ->

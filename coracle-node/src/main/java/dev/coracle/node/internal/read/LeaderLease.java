@@ -6,45 +6,50 @@ import dev.coracle.raft.Check;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How long a leader knows that nobody else leads, by time alone (thesis §6.4.1). The loop's.
+ * The period in which a leader knows from its clock alone that no other node leads (thesis §6.4.1). Confined to the
+ * loop.
  *
- * <p>A follower that hears from its leader gives its vote to nobody for an election timeout by its own clock. A round of
- * heartbeats that began at some moment and that a quorum has answered therefore keeps other leaders away until an election
- * timeout after that moment, less what clocks may differ by. The round is a read's (thesis §6.4): the core counts its
- * answers by the configuration in force, and begins none before an entry of its term is committed.
+ * <p>After hearing from its leader, a follower grants no vote for one election timeout by its own clock. So once a
+ * quorum has answered a round of heartbeats, no other leader can be elected until an election timeout after that round
+ * began. The rounds are those of ReadIndex requests (thesis §6.4). The Raft core counts their replies by the current
+ * configuration, and starts none until an entry of its term is committed.
  *
- * <p>Of an election timeout one tick is not counted, since a follower's first tick may come at once, and of the rest three
- * quarters: a follower's clock may run up to a third faster than the leader's.
+ * <p>The lease is shorter than an election timeout for two reasons. One tick is subtracted, since a follower's first
+ * tick may come at once. Only three quarters of the rest count, since a follower's clock may run up to a third faster
+ * than the leader's.
  *
- * <p>What a follower's word does not bind: a candidate that a leader sent (thesis §3.10). Once that message has left,
- * which may arrive at any time, there is no lease in this term any more. A change of the configuration ends the lease
- * until the next round, which is counted by the new one.
+ * <p>Followers do vote for the target of a leadership transfer (thesis §3.10). The transfer message may arrive at any
+ * time, so sending it ends the lease for the rest of the term. A configuration change suspends the lease until a quorum
+ * of the new configuration answers a round.
  *
- * <p>With fast failover, a leader takes a lease only while reads ask for one, and sends a {@link LeaseWaiver} with its
- * heartbeats otherwise.
+ * <p>With fast failover, a leader holds a lease only while reads ask for one. At other times it adds a
+ * {@link LeaseWaiver} to its heartbeats.
  */
 public final class LeaderLease {
     private final @Nullable Clock clock;
     private final long lengthNanos;
     private final boolean onDemand;
 
-    /** The term in which it holds, or last held; 0 before the first. */
+    /** The term of the current or most recent lease, or 0 before the first lease. */
     private long term;
 
     private long endNanos;
     private boolean held;
 
-    /** The last term in which somebody was sent to take over. */
+    /**
+     * The last term in which this leader told another node to take over. No lease is possible in that term any more.
+     */
     private long endedTerm;
 
-    /** When a read last asked for the lease; valid once {@link #demanded}. */
+    /** The time at which a read last asked for the lease. It is valid only if {@link #demanded} is true. */
     private long demandedNanos;
 
     private boolean demanded;
 
     /**
-     * When the last waiver was sent; valid once {@link #waived}. Invariant: no waiver is sent between the beginning of a
-     * lease's round and the end of that lease. Any heartbeat of that time may confirm the round.
+     * The time at which the last lease waiver was sent. It is valid only if {@link #waived} is true. Invariant: no
+     * waiver is sent between the start of a lease's heartbeat round and the end of that lease, because any heartbeat in
+     * that period may confirm the round.
      */
     private long waivedNanos;
 
@@ -52,35 +57,42 @@ public final class LeaderLease {
 
     public LeaderLease(NodeSettings settings) {
         onDemand = settings.fastFailover;
-        // Without the check followers vote for anybody at any time.
+        // Without check-quorum, followers grant votes at any time, so a lease would not be safe.
         clock = settings.checkQuorum ? settings.clock : null;
         lengthNanos = (settings.electionTicks - 1) * settings.tickNanos / 4 * 3;
     }
 
-    /** Tells whether there can be a lease at all. */
+    /** Tells whether leases are enabled, which needs a clock and check-quorum. */
     boolean isEnabled() {
         return clock != null;
     }
 
-    /** The time now, for {@link #confirmed}; any number if there can be no lease. */
+    /** Returns the current time of the lease's clock, or 0 if leases are disabled. */
     long now() {
         return clock == null ? 0 : clock.nanoTime();
     }
 
-    /** Notes that a read asks for the lease. */
+    /**
+     * Records that a read has asked for the lease. With fast failover, the leader holds a lease only while reads keep
+     * asking.
+     */
     void demand() {
         demanded = true;
         demandedNanos = now();
     }
 
-    /** Tells whether a round that begins at this time may be {@link #confirmed}. */
+    /**
+     * Tells whether a heartbeat round that starts at this time may establish a lease. With fast failover, a read must
+     * have asked for the lease recently.
+     */
     boolean mayUseRound(long beganNanos) {
         return !onDemand || (demanded && beganNanos - demandedNanos < lengthNanos);
     }
 
     /**
-     * Tells whether a heartbeat that is sent now gets a waiver. A round may begin up to one length after the last demand, and
-     * its lease lasts for one more.
+     * Decides whether a heartbeat that is sent now carries a {@link LeaseWaiver}. With fast failover it does, once no
+     * read has asked for the lease for two lease lengths: a round may start up to one length after the last read, and
+     * its lease lasts one more.
      */
     public boolean maybeWaive() {
         long nowNanos = now();
@@ -93,7 +105,10 @@ public final class LeaderLease {
         return true;
     }
 
-    /** A quorum has answered the leader of a term, in a round that began after {@code beganNanos}. */
+    /**
+     * Starts or extends the lease, because a quorum has answered a heartbeat round that this leader started at or after
+     * {@code beganNanos}.
+     */
     void confirmed(long newTerm, long beganNanos) {
         if (clock == null || newTerm == endedTerm) {
             return;
@@ -110,12 +125,12 @@ public final class LeaderLease {
         }
     }
 
-    /** Tells whether the leader of a term is the only one, at the moment when this is called. */
+    /** Tells whether the leader of this term holds the lease right now, so that no other leader can exist. */
     boolean holds(long leaderTerm) {
         return leftNanos(leaderTerm) > 0;
     }
 
-    /** Tells whether it is time for the next round, so that a lease that is in use does not end. */
+    /** Tells whether less than half of the lease is left, so that a new heartbeat round should renew it. */
     boolean needsRenewal(long leaderTerm) {
         return clock != null && leaderTerm != endedTerm && leftNanos(leaderTerm) < lengthNanos / 2;
     }
@@ -124,12 +139,12 @@ public final class LeaderLease {
         return clock == null || !held || term != leaderTerm ? 0 : endNanos - clock.nanoTime();
     }
 
-    /** The lease holds no longer, until the next round is answered. */
-    public void interrupt() {
+    /** Suspends the lease until a quorum answers the next heartbeat round. */
+    public void suspend() {
         held = false;
     }
 
-    /** In this term there is no lease any more. */
+    /** Ends the lease for the rest of this term. */
     public void end(long leaderTerm) {
         held = false;
         endedTerm = leaderTerm;

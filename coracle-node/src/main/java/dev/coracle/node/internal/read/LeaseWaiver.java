@@ -5,8 +5,9 @@ import dev.coracle.raft.Message;
 import java.util.Arrays;
 
 /**
- * A leader's statement that no {@link LeaderLease} will rest on the reply to a heartbeat. It is one more byte in the heartbeat's
- * context, so it cannot be lost or reordered apart from that heartbeat. Followers of every version return a context unread.
+ * A mark on a heartbeat, by which the leader declares that it will not base a {@link LeaderLease} on the reply. The
+ * follower may then vote early in a fast failover. The mark is an extra byte in the heartbeat's context, so it cannot
+ * be lost or reordered separately. Followers that do not know the mark return the context unread.
  */
 public final class LeaseWaiver {
     private static final byte MARK = 'W';
@@ -21,13 +22,19 @@ public final class LeaseWaiver {
                 heartbeat.from(), heartbeat.to(), heartbeat.term(), heartbeat.commit(), Bytes.of(context));
     }
 
-    /** The core's own contexts are empty, or a number of eight bytes. */
+    /**
+     * Tells whether a heartbeat's context ends with a waiver. The length decides, because the Raft core's own contexts
+     * have 0 or 8 bytes.
+     */
     static boolean isIn(Bytes context) {
         int last = context.length() - 1;
         return (last == 0 || last == Long.BYTES) && context.at(last) == MARK;
     }
 
-    /** Restores the core's context in the reply to a heartbeat. Other messages are returned as they are. */
+    /**
+     * Removes the waiver from the context of a heartbeat reply, so that the Raft core recognizes its own context. Other
+     * messages are returned unchanged.
+     */
     public static Message removeFrom(Message message) {
         if (!(message instanceof Message.HeartbeatReply reply) || !isIn(reply.context())) {
             return message;

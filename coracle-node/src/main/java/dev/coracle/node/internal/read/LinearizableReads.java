@@ -15,8 +15,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads that see whatever was acknowledged before they began (thesis §6.4): each learns an index from the leader, by a
- * round of heartbeats or by its {@link LeaderLease}, and is served once the applier has reached it. The loop's.
+ * Serves linearizable reads, which see every write that was acknowledged before they began (thesis §6.4). Each read
+ * gets a commit index from the leader, confirmed by a round of heartbeats or by the {@link LeaderLease}. The read runs
+ * once the applier has reached that index. Confined to the loop.
  */
 public final class LinearizableReads {
     private final NodeSettings settings;
@@ -27,15 +28,18 @@ public final class LinearizableReads {
     private final LeaderLease lease;
     private final ApplierQueue applier;
 
-    /** The reads of this turn, which are asked for at once: by a round, and from the lease. */
+    /**
+     * The reads collected in this turn of the loop, which will share one ReadIndex request. Lease reads are collected
+     * in the next list.
+     */
     private List<Request.Read> turnReads = new ArrayList<>();
 
     private List<Request.Read> turnLeaseReads = new ArrayList<>();
 
-    /** Reads whose index is asked for. */
+    /** The reads that wait for the answer to a ReadIndex request. */
     private final PendingReads pending;
 
-    /** Reads whose index is confirmed, until they are queued for the applier. */
+    /** The reads whose read index is known, but whose entry at that index is not yet queued for the applier. */
     private final List<ConfirmedReads> confirmedReads = new ArrayList<>();
 
     private record ConfirmedReads(long index, List<Request.Read> reads) {}
@@ -58,12 +62,12 @@ public final class LinearizableReads {
         this.pending = new PendingReads(random);
     }
 
-    /** Adds a read to those of this turn. */
+    /** Collects a read, which the next call of {@link #requestIndexes} starts. */
     public void add(Request.Read read) {
         (read.leased && lease.isEnabled() ? turnLeaseReads : turnReads).add(read);
     }
 
-    /** Asks for those of this turn. */
+    /** Requests a read index for the reads that were collected since the last call. */
     public void requestIndexes() {
         if (!turnLeaseReads.isEmpty()) {
             readFromLease(turnLeaseReads);
@@ -75,7 +79,10 @@ public final class LinearizableReads {
         }
     }
 
-    /** Questions and answers may be lost; after an election timeout they are asked again. */
+    /**
+     * Repeats the ReadIndex requests once the oldest has been unanswered for an election timeout, since a request or
+     * its reply may be lost.
+     */
     public void retryUnanswered() {
         if (nodeState.knowsLeader() && pending.hasRequestAsOldAs(ticks.now() - settings.electionTicks)) {
             List<Request.Read> open = pending.takeAll();
@@ -85,7 +92,9 @@ public final class LinearizableReads {
         }
     }
 
-    /** Lets the next turn ask a new leader: the questions went to another one, and are lost with it. */
+    /**
+     * Schedules the unanswered ReadIndex requests to be sent again, because the previous leader will not answer them.
+     */
     public void leaderChanged() {
         List<Request.Read> unanswered = pending.takeAll();
         turnReads.addAll(unanswered);
@@ -96,13 +105,16 @@ public final class LinearizableReads {
     }
 
     private void ask(List<Request.Read> asking, boolean leased) {
-        // The time comes first: the round must not have begun before it.
+        // Read the clock before the heartbeat round starts, so that the lease is never counted from too late a time.
         long nowNanos = lease.now();
         long leaseTerm = lease.mayUseRound(nowNanos) ? nodeState.leadingTerm() : 0;
         core.readIndex(pending.ask(asking, ticks.now(), nowNanos, leaseTerm, leased));
     }
 
-    /** Answers reads from the lease, or asks whoever may have one. */
+    /**
+     * Confirms reads from this leader's lease if it has one. A follower asks the leader, which may answer from its
+     * lease.
+     */
     private void readFromLease(List<Request.Read> asking) {
         if (nodeState.leader() != id) {
             ask(asking, true);
@@ -110,7 +122,7 @@ public final class LinearizableReads {
         }
         long index = leasedIndex();
         if (index < 0) {
-            // As any other read; its round begins the next lease.
+            // There is no lease, so these become ordinary reads. Their heartbeat round starts the next lease.
             turnReads.addAll(asking);
         } else {
             confirmedReads.add(new ConfirmedReads(index, asking));
@@ -118,7 +130,10 @@ public final class LinearizableReads {
         }
     }
 
-    /** The answer to another node's question if the lease gives one, else null: the core knows what else to do. */
+    /**
+     * Returns the reply to a follower's ReadIndex request if this leader's lease can answer it. Otherwise it returns
+     * null, and the Raft core must handle the message.
+     */
     public Message.@Nullable ReadIndexReply answerFromLease(Message message) {
         if (!(message instanceof Message.ReadIndex request) || !PendingReads.isLeased(request)) {
             return null;
@@ -130,16 +145,21 @@ public final class LinearizableReads {
         return new Message.ReadIndexReply(id, request.from(), leadingTermNow(), index, request.entries());
     }
 
-    /** The term in which this node leads at this moment, also within a turn; 0 if it does not. */
+    /**
+     * Returns the current term if this node is the leader, and 0 otherwise. It asks the Raft core, since
+     * {@link NodeState} may lag within a turn.
+     */
     private long leadingTermNow() {
         return core.leader() == id ? core.term() : 0;
     }
 
     /**
-     * The index that a read needs which came before this call, by the lease alone; negative if there is no lease. Whatever
-     * was acknowledged before the clock is read for the second time, this leader has committed by then, and what it has
-     * committed is read before: however long the process stands still between any two steps here, the answer was right
-     * after the read began. That an entry of this term is committed goes with the lease.
+     * Returns the read index for a read that arrived before this call, or -1 if this node holds no lease.
+     *
+     * <p>The commit index is read first, and the lease is then checked again. If the lease still holds, this node was
+     * the only leader when it read the index, however long the process paused in between. The index therefore covers
+     * every write acknowledged before the read began. Holding a lease also implies that an entry of this term is
+     * committed.
      */
     private long leasedIndex() {
         long leading = leadingTermNow();
@@ -157,12 +177,13 @@ public final class LinearizableReads {
         return lease.holds(leading) ? index : -1;
     }
 
-    /** Takes a leader's answer. */
+    /** Handles the answer to a ReadIndex request, which confirms its reads and may renew the lease. */
     public void onReadState(ReadState state) {
         PendingReads.Batch answered = pending.answered(state.context());
         if (answered != null) {
             if (answered.leaderTerm() != 0 && answered.leaderTerm() == leadingTermNow()) {
-                // Nobody leads twice in a term: it has led all the time since it asked, and the answer is a quorum's.
+                // A node cannot become leader twice in one term. So this node has led ever since it asked, and the
+                // answer comes from a quorum of its followers.
                 lease.confirmed(answered.leaderTerm(), answered.askedNanos());
             }
             if (!answered.reads().isEmpty()) {
@@ -171,12 +192,12 @@ public final class LinearizableReads {
         }
     }
 
-    /** Forgets confirmed reads that have ended: an applier that hangs never reaches their index. */
+    /** Discards confirmed reads that have expired. Otherwise they would pile up while the applier hangs. */
     public void dropEnded() {
         confirmedReads.removeIf(confirmed -> confirmed.reads().stream().noneMatch(Request::isOpen));
     }
 
-    /** Queues the reads whose index the applier will have reached when it comes to them. */
+    /** Queues for the applier each read whose read index is already queued, so that the read runs after that entry. */
     public void queueReached() {
         confirmedReads.removeIf(confirmed -> {
             boolean reached = confirmed.index() <= applier.lastIndex();

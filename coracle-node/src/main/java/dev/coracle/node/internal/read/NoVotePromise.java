@@ -7,9 +7,9 @@ import dev.coracle.raft.Message;
 import dev.coracle.raft.RawNode;
 
 /**
- * What a follower promises the leader that it hears from, and what that leader's {@link LeaderLease} rests on: it votes for
- * nobody else for an election timeout by its own ticks, unless the leader sent the candidate. The core sees to it where
- * the leader is known; a node that has just started may have forgotten whom it has heard from. The loop's.
+ * A follower's promise not to vote for one election timeout after it hears from its leader, except in a leadership
+ * transfer. The {@link LeaderLease} depends on this promise. The Raft core keeps it while the leader is known. This
+ * class also keeps it when the leader is forgotten, as after a restart. Confined to the loop.
  */
 public final class NoVotePromise {
     private final RawNode core;
@@ -17,29 +17,42 @@ public final class NoVotePromise {
     private final Ticks ticks;
     private final int electionTicks;
 
-    /** When a leader's message was last taken; before the start if the node is new and has promised nobody anything. */
+    /**
+     * The tick of the last message from the leader. It starts at 0 after a restart, and one election timeout earlier on
+     * a new node, which has promised nothing.
+     */
     private long promisedAtTick;
 
-    /** The last tick at which a lease may have counted on this node: a heartbeat without a waiver, or the start. */
+    /**
+     * The last tick at which a leader may have based a lease on this node: that of the last heartbeat without a waiver,
+     * or of the node's start.
+     */
     private long leasedAtTick;
 
     /** The last term whose leader has sent a {@link LeaseWaiver}. */
     private long waivedTerm;
 
-    /** @param isNew whether the log has no hard state: then the node has confirmed no lease, see {@link #withoutLeaseConfirmation} */
+    /**
+     * Creates the promise of a starting node.
+     *
+     * @param isNew whether the log has no hard state, in which case the node cannot have confirmed a lease; see
+     *     {@link #withoutLeaseConfirmation}
+     */
     public NoVotePromise(NodeSettings settings, RawNode core, LeaderLease lease, Ticks ticks, boolean isNew) {
         this.core = core;
         this.lease = lease;
         this.ticks = ticks;
         this.electionTicks = settings.electionTicks;
-        // A node that was there before may have heard from a leader just before it went down.
+        // A restarted node may have heard from a leader just before it went down, so it starts out bound by the
+        // promise.
         this.promisedAtTick = isNew ? -settings.electionTicks : 0;
         this.leasedAtTick = promisedAtTick;
     }
 
     /**
-     * Promises anew, for what comes right behind, if a message that the core has taken began the election timeout anew; tells
-     * whether it did. {@link #discardElapsedTicks} must follow in the same turn.
+     * Renews the promise not to vote if the message comes from the current leader, and returns whether it did. Call
+     * this after the Raft core has handled the message. After a renewal, {@link #discardElapsedTicks} must be called in
+     * the same turn of the loop.
      */
     public boolean maybeRenew(Message message) {
         boolean isLeaders = message instanceof Message.Heartbeat
@@ -59,7 +72,10 @@ public final class NoVotePromise {
         return renews;
     }
 
-    /** Ends the promise until the leader is heard again, unless a lease may rest on it or the leader sends no waivers. */
+    /**
+     * Releases this node from its promise not to vote, and returns whether it did. That is allowed only if the leader
+     * sends lease waivers, and no heartbeat without a waiver has arrived for an election timeout.
+     */
     public boolean maybeRelease() {
         boolean free = waivedTerm == core.term() && ticks.now() - leasedAtTick >= electionTicks;
         if (free) {
@@ -69,8 +85,8 @@ public final class NoVotePromise {
     }
 
     /**
-     * Ends a turn in which the promise was renewed. What passed of a tick before, while the process stood still perhaps, must
-     * not be counted as passed since: it would end the leader's lease early.
+     * Discards the ticks that became due before the promise was renewed, for example during a pause of the process.
+     * Counting them afterwards would end the promise before the leader's lease ends.
      */
     public void discardElapsedTicks() {
         if (lease.isEnabled()) {
@@ -79,8 +95,8 @@ public final class NoVotePromise {
     }
 
     /**
-     * A message of a node that has no durable hard state yet. After a crash that node would count as new and vote at once, so its
-     * answer to a heartbeat must not confirm a round on which a lease rests.
+     * Removes the context from a heartbeat reply, so that the reply cannot confirm a lease. This is for a node that has
+     * no durable hard state yet: after a crash, it would consider itself new and vote at once.
      */
     public Message withoutLeaseConfirmation(Message message) {
         return lease.isEnabled() && message instanceof Message.HeartbeatReply reply
@@ -88,12 +104,15 @@ public final class NoVotePromise {
                 : message;
     }
 
-    /** Whether a leader may count on this node's keeping its vote to itself, for all that it knows. */
+    /** Tells whether a leader's lease may still depend on this node not voting. */
     public boolean isBinding() {
         return lease.isEnabled() && ticks.now() - promisedAtTick < electionTicks;
     }
 
-    /** Whether a message asks for a vote that is promised to be kept: not for a candidate that the leader sent. */
+    /**
+     * Tells whether a message is a vote request that must be ignored to protect a leader's lease. Requests in a
+     * leadership transfer are exempt.
+     */
     public boolean forbidsVote(Message message) {
         return message instanceof Message.VoteRequest request && !request.leaderTransfer() && isBinding();
     }

@@ -12,24 +12,30 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Linearizable reads whose index is asked for (thesis §6.4). All reads of a turn share one question. Question and answer
- * may get lost on the way to and from the leader, so unanswered questions are asked again, together and under a new
- * name.
+ * Tracks the linearizable reads that wait for the answer to a ReadIndex request (thesis §6.4). Reads that arrive in the
+ * same turn of the loop share one request. A request or its answer may be lost, so unanswered reads are retried
+ * together under a new request context. Confined to the loop.
  */
 final class PendingReads {
-    /** The length of a question's name. */
+    /**
+     * The length of a ReadIndex request's context, which holds the run id and a sequence number. A lease read's context
+     * has one more byte.
+     */
     private static final int CONTEXT_BYTES = 2 * Long.BYTES;
 
     /**
-     * Reads that share a question.
+     * The reads that share one ReadIndex request.
      *
-     * @param askedNanos a moment before it was asked
-     * @param leaderTerm the term in which this node asked itself as the leader; 0 if it did not, or if no lease may
-     *     rest on the answer
+     * @param askedNanos a time just before the request was made
+     * @param leaderTerm the term in which this node made the request as leader; 0 if it was not the leader, or if the
+     *     answer must not establish a lease
      */
     record Batch(Bytes context, long askedTick, long askedNanos, long leaderTerm, List<Request.Read> reads) {}
 
-    /** Tells this run's questions from those of earlier runs of the same node, whose answers would be too old. */
+    /**
+     * A random id for this run of the node. It keeps a late answer to a request from before a restart from being
+     * accepted, since its index would be too old.
+     */
     private final long runId;
 
     private final ArrayDeque<Batch> asked = new ArrayDeque<>();
@@ -40,7 +46,7 @@ final class PendingReads {
     }
 
     /**
-     * Names a question, to be asked now.
+     * Registers a new ReadIndex request for these reads, and returns its unique context.
      *
      * @param leased whether the leader may answer from its lease
      */
@@ -53,15 +59,18 @@ final class PendingReads {
         return context;
     }
 
-    /** Tells of a question that came from another node whether it may be answered from the lease. */
+    /** Tells whether a follower's ReadIndex request allows the leader to answer from its lease. */
     static boolean isLeased(Message.ReadIndex request) {
         return request.entries().size() == 1 && request.entries().get(0).payloadSize() == CONTEXT_BYTES + 1;
     }
 
-    /** Removes and returns an answered question; null if the answer is late. */
+    /**
+     * Removes and returns the batch of the ReadIndex request with this context, or null if that request is no longer
+     * pending.
+     */
     @Nullable
     Batch answered(Bytes context) {
-        // Answers come in the order of the questions, so the first one looked at is nearly always the right one.
+        // Answers usually arrive in the order of the requests, so the first batch nearly always matches.
         for (Iterator<Batch> i = asked.iterator(); i.hasNext(); ) {
             Batch batch = i.next();
             if (batch.context().equals(context)) {
@@ -72,19 +81,22 @@ final class PendingReads {
         return null;
     }
 
-    /** Tells whether a question has been open since {@code tick} or longer. */
+    /** Tells whether an unanswered ReadIndex request was made at or before {@code tick}. */
     boolean hasRequestAsOldAs(long tick) {
         Batch first = asked.peekFirst();
         return first != null && first.askedTick() <= tick;
     }
 
-    /** Tells whether this node asks itself as the leader of a term in a question that is not older than {@code nanos}. */
+    /**
+     * Tells whether the newest unanswered ReadIndex request can renew the lease in {@code leaderTerm}, and was made at
+     * or after {@code nanos}.
+     */
     boolean hasLeaderRoundSince(long leaderTerm, long nanos) {
         Batch last = asked.peekLast();
         return last != null && last.leaderTerm() == leaderTerm && last.askedNanos() - nanos >= 0;
     }
 
-    /** Removes and returns all open reads, to be asked again. */
+    /** Drops all pending ReadIndex requests, and returns their unexpired reads for a retry. */
     List<Request.Read> takeAll() {
         List<Request.Read> open = new ArrayList<>();
         for (Batch batch : asked) {

@@ -6,8 +6,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All open requests that the loop knows, by deadline: a wheel of linked lists, one a slice of time and used again each
- * round. Adding and removing take constant time and no memory; a deadline is noticed at most one slice late.
+ * A timing wheel that holds the open requests by deadline. Each bucket is a linked list for one slice of time, and is
+ * reused in every revolution. Adding and removing take constant time and allocate nothing. A deadline is noticed at
+ * most one slice late.
  */
 final class DeadlineWheel {
     private static final int BUCKETS = 1024;
@@ -24,7 +25,7 @@ final class DeadlineWheel {
         }
     }
 
-    /** Adds a request that is in no list. */
+    /** Adds a request, which must not be in the wheel already. */
     void add(Request<?> request) {
         Request<?> anchor = buckets[bucket(Math.floorDiv(request.deadlineNanos, sliceNanos))];
         Request<?> last = anchor.previous;
@@ -36,7 +37,7 @@ final class DeadlineWheel {
         anchor.previous = request;
     }
 
-    /** Removes a request; tells whether it was there. */
+    /** Removes a request, and returns whether it was in the wheel. */
     boolean remove(Request<?> request) {
         Request<?> before = request.previous;
         Request<?> after = request.next;
@@ -50,7 +51,7 @@ final class DeadlineWheel {
         return true;
     }
 
-    /** Shows every request whose deadline has passed; the consumer removes it. */
+    /** Passes each request whose deadline has passed to the consumer, which must remove the request from the wheel. */
     void expire(long nowNanos, Consumer<Request<?>> expired) {
         long slice = Math.floorDiv(nowNanos, sliceNanos);
         if (!started) {
@@ -60,7 +61,7 @@ final class DeadlineWheel {
         if (slice == lastSlice) {
             return;
         }
-        // The last slice again: it was not over when it was looked at.
+        // Start with the previously visited time slice, because it had not ended at that visit.
         long from = Math.max(lastSlice, slice - BUCKETS + 1);
         for (long s = from; s <= slice; s++) {
             visit(bucket(s), nowNanos, false, expired);
@@ -68,14 +69,14 @@ final class DeadlineWheel {
         lastSlice = slice;
     }
 
-    /** Shows every request; the consumer removes it. */
+    /** Passes every request to the consumer, which may remove the request from the wheel. */
     void forEach(Consumer<Request<?>> consumer) {
         for (int i = 0; i < BUCKETS; i++) {
             visit(i, 0, true, consumer);
         }
     }
 
-    @SuppressWarnings("ReferenceEquality") // The anchor itself ends its list.
+    @SuppressWarnings("ReferenceEquality") // The list is circular, and ends at the anchor object.
     private void visit(int bucket, long nowNanos, boolean all, Consumer<Request<?>> consumer) {
         Request<?> anchor = buckets[bucket];
         @Nullable Request<?> request = anchor.next;
@@ -92,7 +93,7 @@ final class DeadlineWheel {
         return (int) (slice & (BUCKETS - 1));
     }
 
-    /** Where a list begins and ends. */
+    /** The sentinel node at which a bucket's circular list starts and ends. */
     private static final class Anchor extends Request<Boolean> {
         Anchor() {
             super(0, 0, new Reply<>() {

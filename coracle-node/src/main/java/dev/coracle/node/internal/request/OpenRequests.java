@@ -8,30 +8,39 @@ import dev.coracle.raft.RawNode;
 import java.util.ArrayDeque;
 
 /**
- * The requests from their arrival to their end, those among them that wait to be begun, and the ways in which they fail.
- * The loop's.
+ * Tracks each request from its arrival in the loop until it ends, enforces its deadline, and holds the requests that
+ * cannot start yet. Confined to the loop.
  *
- * <p>One that waits ends with its deadline and stays where it waits, so whoever takes it asks whether it is still open. One
- * that is with the applier may end at any time, and is forgotten when the applier's work comes back.
+ * <p>A waiting request that expires stays in its queue, so code that takes one must check {@link Request#isOpen}. The
+ * applier may end a request at any time; the loop calls {@link #forget} for it when the applier returns the work.
  */
 public final class OpenRequests {
     private final long id;
     private final NodeState nodeState;
     private final RequestQueue queue;
 
-    /** Each one that has arrived, until it is forgotten; nothing else ends those that nobody answers. */
+    /**
+     * Holds every request until {@link #forget} is called for it. Only the wheel ends requests that never get an
+     * answer.
+     */
     private final DeadlineWheel wheel;
 
-    /** Those for the log that wait for a leader, or for the disk; in the order of their arrival. */
+    /** Proposals and configuration changes that wait for a leader or for the disk, in order of arrival. */
     private final ArrayDeque<Request.Replicated<?>> waiting = new ArrayDeque<>();
 
-    /** Reads and transfers that wait for a leader; no disk keeps them. */
+    /**
+     * Linearizable reads and leadership transfers that wait for a leader. They are queued apart from proposals, because
+     * they need no room for entries on the disk.
+     */
     private final ArrayDeque<Request<?>> waitingForLeader = new ArrayDeque<>();
 
-    /** How many have expired since those that wait were last swept. */
+    /** The number of requests that have expired since expired ones were last removed from the waiting queues. */
     private int expiredCount;
 
-    /** What those forgotten in this turn count in the queue, whose counter callers share. */
+    /**
+     * The size of the requests that ended in this turn of the loop. It is released to the request queue once a turn,
+     * because callers contend for that queue's counter.
+     */
     private long releasedBytes;
 
     public OpenRequests(NodeSettings settings, NodeState nodeState, RequestQueue queue) {
@@ -41,22 +50,22 @@ public final class OpenRequests {
         this.wheel = new DeadlineWheel(Math.max(1, settings.tickNanos / 8));
     }
 
-    /** Adds one that has arrived. */
+    /** Starts to track a newly arrived request and its deadline. */
     public void add(Request<?> request) {
         wheel.add(request);
     }
 
-    /** Those for the log that wait, the oldest first. */
+    /** Returns the queue of waiting proposals and configuration changes, oldest first. */
     public ArrayDeque<Request.Replicated<?>> waiting() {
         return waiting;
     }
 
-    /** The others that wait, the oldest first. */
+    /** Returns the queue of linearizable reads and leadership transfers that wait for a leader, oldest first. */
     public ArrayDeque<Request<?>> waitingForLeader() {
         return waitingForLeader;
     }
 
-    /** Gives back what a request that has ended counts. */
+    /** Stops tracking a request that has ended, and releases its share of the limit on pending bytes. */
     public void forget(Request<?> request) {
         if (wheel.remove(request)) {
             releasedBytes += request.sizeBytes;
@@ -68,7 +77,7 @@ public final class OpenRequests {
         forget(request);
     }
 
-    /** Fails one that only a leader can serve. */
+    /** Fails a request because this node is not the leader. */
     public void failNotLeader(Request<?> request, long leader) {
         long other = leader == id ? RawNode.NONE : leader;
         fail(
@@ -81,7 +90,7 @@ public final class OpenRequests {
                                 : "node " + Long.toUnsignedString(other) + " leads"));
     }
 
-    /** Fails one in whose place another entry was committed. */
+    /** Fails a request because a different entry was committed at its index. */
     public void failLost(Request.Replicated<?> request) {
         fail(
                 request,
@@ -91,7 +100,7 @@ public final class OpenRequests {
                         "another leader's entry was committed at index " + request.index()));
     }
 
-    /** Fails one whose place in the log a snapshot has swallowed. */
+    /** Fails a request with an unknown outcome, because a leader's snapshot has replaced the log at its index. */
     public void failSkipped(Request.Replicated<?> request) {
         fail(
                 request,
@@ -102,7 +111,10 @@ public final class OpenRequests {
                                 + " is not known"));
     }
 
-    /** Ends the turn: fails those whose deadline has passed, and gives back what the ended ones count. */
+    /**
+     * Fails the requests whose deadline has passed, and releases the bytes of all ended requests. Called at the end of
+     * each turn of the loop.
+     */
     public void endTurn(long nowNanos) {
         wheel.expire(nowNanos, this::expire);
         sweepWaiting();
@@ -132,7 +144,10 @@ public final class OpenRequests {
         fail(request, failure);
     }
 
-    /** Drops the requests that expired while they waited, now and then, so that they do not pile up without a leader. */
+    /**
+     * Removes expired requests from the waiting queues once they may make up half of them. Otherwise they would pile up
+     * while there is no leader.
+     */
     private void sweepWaiting() {
         if (expiredCount > (waiting.size() + waitingForLeader.size()) / 2) {
             expiredCount = 0;
@@ -141,7 +156,10 @@ public final class OpenRequests {
         }
     }
 
-    /** Fails all, since the node has stopped. What is in the log may be committed by the others. */
+    /**
+     * Fails all requests because the node has stopped. A request that is already in the log has an unknown outcome,
+     * since other nodes may still commit it.
+     */
     public void failAll(Failure stopped) {
         Failure unknown = Failures.of(Failure.Kind.UNKNOWN, stopped.text() + "; the entry was not applied here before");
         wheel.forEach(request -> {

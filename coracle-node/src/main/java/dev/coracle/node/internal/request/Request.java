@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A caller's request on its way through the node. The loop owns it; the applier may end it while the loop lets its
- * deadline pass, so ending is decided by one atomic step.
+ * A caller's request to the node. The loop owns it, but the applier may complete it just as the loop expires it. An
+ * atomic flag therefore ensures that it ends only once.
  */
 public abstract class Request<T extends @Nullable Object> {
     private static final Logger LOGGER = LoggerFactory.getLogger(Logging.NAME);
@@ -38,7 +38,10 @@ public abstract class Request<T extends @Nullable Object> {
     private final Reply<? super T> reply;
     private volatile boolean open = true;
 
-    /** The neighbours in the wheel's list; null while in none. */
+    /**
+     * The request's neighbours in a list of the {@link DeadlineWheel}. Both are null while the request is not in the
+     * wheel.
+     */
     @Nullable
     Request<?> previous;
 
@@ -51,12 +54,12 @@ public abstract class Request<T extends @Nullable Object> {
         this.reply = reply;
     }
 
-    /** Tells whether it has not ended yet. */
+    /** Tells whether the request has neither succeeded nor failed yet. */
     public final boolean isOpen() {
         return open;
     }
 
-    /** Ends it, unless it has ended. */
+    /** Completes the request with a result, unless it has already ended. */
     public final void done(T result) {
         if (OPEN.compareAndSet(this, true, false)) {
             try {
@@ -69,7 +72,7 @@ public abstract class Request<T extends @Nullable Object> {
         }
     }
 
-    /** Ends it, unless it has ended. */
+    /** Fails the request, unless it has already ended. */
     public final void fail(Failure failure) {
         if (OPEN.compareAndSet(this, true, false)) {
             try {
@@ -82,23 +85,26 @@ public abstract class Request<T extends @Nullable Object> {
         }
     }
 
-    /** Gives a result to the reply. */
+    /** Passes the result to the caller's reply. A subclass may override this to pass the log index as well. */
     public void deliver(Reply<? super T> target, T result) {
         target.done(result);
     }
 
-    /** Nobody may have been told. The error stops the node, which fails this request again until there is memory for it. */
+    /**
+     * Reopens the request after its reply ran out of memory, because the caller may not have been notified. The error
+     * stops the node, which then keeps trying to fail the request.
+     */
     private OutOfMemoryError reopened(OutOfMemoryError error) {
         open = true;
         return error;
     }
 
-    /** Tells whether it can only be begun while a leader is known. */
+    /** Tells whether the request must wait until a leader is known. */
     public boolean needsLeader() {
         return false;
     }
 
-    /** A request that becomes an entry of the log. */
+    /** A request that is replicated as a log entry: a command or a configuration change. */
     public abstract static class Replicated<T extends @Nullable Object> extends Request<T> {
         private long term;
         private long index;
@@ -108,17 +114,17 @@ public abstract class Request<T extends @Nullable Object> {
             super(deadlineNanos, dataBytes, reply);
         }
 
-        /** Notes when the loop took it. */
+        /** Records the time at which the loop took this request from the queue. */
         public final void setArrivedNanos(long nowNanos) {
             arrivedNanos = nowNanos;
         }
 
-        /** When the loop took it. */
+        /** Returns the time at which the loop took this request from the queue. */
         public final long arrivedNanos() {
             return arrivedNanos;
         }
 
-        /** Notes its place, once it has one. */
+        /** Records the term and index that this request's entry has in the log. */
         public final void setPosition(long newTerm, long newIndex) {
             term = newTerm;
             index = newIndex;
@@ -128,7 +134,7 @@ public abstract class Request<T extends @Nullable Object> {
             return term;
         }
 
-        /** Its place in the log, or 0. */
+        /** Returns the index of this request's entry, or 0 if it is not in the log yet. */
         public final long index() {
             return index;
         }
@@ -138,11 +144,11 @@ public abstract class Request<T extends @Nullable Object> {
             return true;
         }
 
-        /** Ends it with its result, after its entry was applied. Called by the applier. */
+        /** Ends the request with its result. The applier calls this after it has applied the request's entry. */
         public abstract void finish();
     }
 
-    /** A command for the state machine. */
+    /** A request to apply a command to the state machine. */
     public static final class Proposal extends Replicated<@Nullable Object> {
         public final Entry entry;
 
@@ -156,33 +162,33 @@ public abstract class Request<T extends @Nullable Object> {
         }
 
         @Override
-        @SuppressWarnings("NullAway") // It does not follow nullable type arguments.
+        @SuppressWarnings("NullAway") // NullAway cannot follow the nullable type argument.
         public void deliver(Reply<? super @Nullable Object> reply, @Nullable Object answer) {
             reply.done(answer, index());
         }
 
         @Override
-        @SuppressWarnings("NullAway") // It does not follow nullable type arguments.
+        @SuppressWarnings("NullAway") // NullAway cannot follow the nullable type argument.
         public void finish() {
             if (result instanceof Failure refusal) {
                 fail(refusal);
             } else {
                 done(result);
             }
-            // The request lives as long as its batch.
+            // Free the result now, since this request stays reachable until its whole batch is done.
             result = null;
         }
     }
 
-    /** A configuration change, in either form. */
+    /** A request to change the configuration. Exactly one of {@code confChange} and {@code confChangeV2} is set. */
     public static final class Configuration extends Replicated<ConfState> {
         public final @Nullable ConfChange confChange;
         public final @Nullable ConfChangeV2 confChangeV2;
 
-        /** The context of the entry; null for none. */
+        /** The context to store in the log entry, or null for none. */
         public final byte @Nullable [] context;
 
-        /** The configuration to which the change applies; null for any. */
+        /** The configuration that must be in effect when the change is proposed, or null for any. */
         public final @Nullable ConfState expected;
 
         private ConfState result = ConfState.EMPTY;
@@ -201,7 +207,7 @@ public abstract class Request<T extends @Nullable Object> {
             this.context = context;
         }
 
-        /** Notes what it led to, before it goes to the applier. */
+        /** Records the configuration that resulted from the change. The applier later completes the request with it. */
         public void setResult(ConfState configuration) {
             result = configuration;
         }
@@ -212,11 +218,11 @@ public abstract class Request<T extends @Nullable Object> {
         }
     }
 
-    /** A read of the state machine. */
+    /** A request to read the state machine. */
     public static class Read extends Request<Long> {
         final boolean linearizable;
 
-        /** Whether the leader's lease will do. */
+        /** Whether the leader may confirm the read from its lease, without a round of heartbeats. */
         public final boolean leased;
 
         public Read(boolean linearizable, boolean leased, long deadlineNanos, Reply<? super Long> reply) {
@@ -231,7 +237,7 @@ public abstract class Request<T extends @Nullable Object> {
         }
     }
 
-    /** A read of what this node has, once the state machine has applied an index. */
+    /** A request to read this node's state machine once it has applied a given index. */
     public static final class ReadAt extends Read {
         public final long index;
 
@@ -241,7 +247,7 @@ public abstract class Request<T extends @Nullable Object> {
         }
     }
 
-    /** Hands leadership to another node. */
+    /** A request to transfer leadership to another node. */
     public static final class Transfer extends Request<Long> {
         public final long target;
 
@@ -256,7 +262,7 @@ public abstract class Request<T extends @Nullable Object> {
         }
     }
 
-    /** Gives leadership up. */
+    /** A request that the leader of a given term steps down. */
     public static final class StepDown extends Request<Long> {
         public final long term;
 
@@ -266,21 +272,21 @@ public abstract class Request<T extends @Nullable Object> {
         }
     }
 
-    /** Makes a follower forget its leader. */
+    /** A request that a follower forgets its leader. */
     public static final class ForgetLeader extends Request<Boolean> {
         public ForgetLeader(long deadlineNanos, Reply<? super Boolean> reply) {
             super(deadlineNanos, 0, reply);
         }
     }
 
-    /** Starts an election. */
+    /** A request to start an election. */
     public static final class Campaign extends Request<Boolean> {
         public Campaign(long deadlineNanos, Reply<? super Boolean> reply) {
             super(deadlineNanos, 0, reply);
         }
     }
 
-    /** Takes a snapshot. */
+    /** A request to take a snapshot. */
     public static final class TakeSnapshot extends Request<SnapshotMetadata> {
         /** The index that the snapshot must cover: the commit index when the loop took the request. */
         public long minIndex;
@@ -290,7 +296,7 @@ public abstract class Request<T extends @Nullable Object> {
         }
     }
 
-    /** Asks what the node knows of itself. */
+    /** A request for the node's status. */
     public static final class AskStatus extends Request<NodeStatus> {
         public AskStatus(long deadlineNanos, Reply<? super NodeStatus> reply) {
             super(deadlineNanos, 0, reply);

@@ -7,7 +7,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jctools.queues.atomic.MpscAtomicArrayQueue;
 import org.jspecify.annotations.Nullable;
 
-/** Where callers' requests wait for the loop. Bounded by number, and by the bytes of all that have not ended. */
+/**
+ * The queue in which callers' requests wait for the loop. It limits the number of queued requests, and the total size
+ * of all requests that have not ended.
+ */
 public final class RequestQueue {
     private final MpscAtomicArrayQueue<Request<?>> queue;
     private final AtomicLong openBytes = new AtomicLong();
@@ -20,7 +23,9 @@ public final class RequestQueue {
         this.lifecycle = lifecycle;
     }
 
-    /** Queues a request or fails it. Any thread may call. */
+    /**
+     * Queues a request, or fails it at once if a limit is reached or the node has stopped. Any thread may call this.
+     */
     public void submit(Request<?> request) {
         if (lifecycle.hasStopped()) {
             request.fail(lifecycle.stoppedFailure());
@@ -40,8 +45,8 @@ public final class RequestQueue {
                     Failures.of(Failure.Kind.OVERLOADED, "the queue of " + queue.capacity() + " requests is full"));
             return;
         }
-        // The loop may have emptied the queue for the last time between the first check and the offer, or have
-        // taken the request before it stopped.
+        // Check again, because the node may have stopped since the first check. The loop may then never see this
+        // request, or may already have proposed it.
         if (lifecycle.hasStopped()) {
             request.fail(
                     request instanceof Request.Replicated<?>
@@ -52,13 +57,16 @@ public final class RequestQueue {
         }
     }
 
-    /** The next request; the loop {@link #release}s its bytes when it has ended. */
+    /**
+     * Removes and returns the next request, or null if there is none. The loop must {@link #release} the request's
+     * bytes when it has ended.
+     */
     @Nullable
     public Request<?> poll() {
         return queue.poll();
     }
 
-    /** Gives back the bytes of requests that have ended. */
+    /** Subtracts the size of ended requests from the total, which makes room for new ones. */
     void release(long bytes) {
         openBytes.addAndGet(-bytes);
     }

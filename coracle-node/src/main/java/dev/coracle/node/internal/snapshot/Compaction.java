@@ -10,11 +10,14 @@ import dev.coracle.raft.Status;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Lets the log begin later, once a snapshot has made its beginning superfluous: followers that are a little behind, or
- * get a snapshot, shall not need another one. The loop's.
+ * Releases the log entries that a snapshot has made unnecessary. It keeps enough entries that a follower which is
+ * slightly behind, or is receiving a snapshot, does not need another snapshot. Confined to the loop.
  */
 public final class Compaction {
-    /** How many times {@link NodeSettings#snapshotBytes} of log are kept for a receiver that has stalled. */
+    /**
+     * For a follower that has stalled after receiving a snapshot, the log keeps up to this many times
+     * {@code snapshotBytes}.
+     */
     private static final int STALLED_FACTOR = 8;
 
     private final NodeSettings settings;
@@ -26,16 +29,19 @@ public final class Compaction {
     private final Runnable wakeStorage;
     private final SnapshotReceivers receivers;
 
-    /** Whether the log has a snapshot that {@link #compact} has not seen yet. */
+    /** Whether the log has recorded a new snapshot since the last call of {@link #compact}. */
     private boolean hasNewSnapshot;
 
-    /** Whether superfluous entries are still needed, and when that was last checked. */
+    /**
+     * Whether the last compaction kept extra entries that a follower or a running read still needed. If so, compaction
+     * is retried later.
+     */
     private boolean retainsForFollowers;
 
     private long checkedAtTick;
     private long checkedLastIndex;
 
-    /** The size of the last snapshot that was taken here. Only such a snapshot starts a compaction. */
+    /** The size of the last snapshot that this node took, as an estimate of the state's size. */
     private long stateBytes;
 
     public Compaction(
@@ -49,29 +55,29 @@ public final class Compaction {
         this.wakeStorage = channels.wakeStorage();
         this.receivers = new SnapshotReceivers(settings, ticks);
         log.includeRetained();
-        // The store may have more than was kept before the restart, since it deletes whole files.
+        // The store deletes only whole files, so it may still hold entries that were compacted before the restart.
         log.compact(firstForCatchUp() - 1);
     }
 
-    /** The first entry that is kept for followers that are a little behind. */
+    /** Returns the index of the oldest entry to keep for followers that are slightly behind the snapshot. */
     private long firstForCatchUp() {
         long end = log.snapshotMetadata().index() + 1;
         long low = Math.max(log.firstIndex(), end - settings.catchUpEntries);
         return low >= end ? low : store.lowestWithin(settings.group, low, end, settings.snapshotBytes);
     }
 
-    /** Notes that the log has a newer snapshot, and its size. */
+    /** Records that the log has a newer snapshot of this size, so that the next {@link #compact} releases entries. */
     void snapshotAdvanced(long bytes) {
         hasNewSnapshot = true;
         stateBytes = bytes;
     }
 
-    /** Notes that a follower is sent a snapshot. */
+    /** Records that a follower is being sent the snapshot at {@code index}, so that the entries after it are kept. */
     void snapshotSent(long peer, long index) {
         receivers.sent(peer, index);
     }
 
-    /** Frees the memory of entries that are applied and that every follower has. */
+    /** Evicts entries from the in-memory cache once they are applied and every follower has stored them. */
     public void appliedTo(long index) {
         if (log.mayHoldUsedEntries()) {
             log.evictUsed(core.status().progress().stream()
@@ -80,9 +86,12 @@ public final class Compaction {
         }
     }
 
-    /** Releases what nobody needs of the entries that are superfluous. */
+    /**
+     * Releases the entries that the snapshot covers and that no follower needs any more. Called in each turn of the
+     * loop.
+     */
     public void compact() {
-        // Only a log that grows can use up the room quickly.
+        // Check in every tick while the log grows and may fill the disk. Otherwise once per election timeout is enough.
         int pauseTicks = log.lastIndex() == checkedLastIndex ? settings.electionTicks : 1;
         if (!hasNewSnapshot && (!retainsForFollowers || ticks.now() - checkedAtTick < pauseTicks)) {
             return;
@@ -90,13 +99,14 @@ public final class Compaction {
         long end = log.snapshotMetadata().index() + 1;
         long first = firstForCatchUp();
         Status status = core.status();
-        // Reaching the last snapshot is not enough: the next one may be about to leave the receiver behind again.
+        // A follower counts as caught up only when a new snapshot is taken. Merely reaching the previous snapshot is
+        // not enough, since the next compaction could leave the follower behind again.
         receivers.update(status, hasNewSnapshot ? first : Long.MAX_VALUE);
         long kept = first;
         for (Status.PeerProgress peer : status.progress()) {
             kept = keepFor(peer, kept, end);
         }
-        // What is being read stays, too.
+        // The log also keeps the entries that are being read from disk, so it may compact less than requested.
         long upTo = log.compact(kept - 1);
         hasNewSnapshot = false;
         retainsForFollowers = upTo < first - 1;
@@ -108,11 +118,15 @@ public final class Compaction {
         }
     }
 
-    /** Lowers {@code kept} to what a member lacks, unless the entries from there up to {@code end} take too much. */
+    /**
+     * Returns the index of the oldest entry to keep. That is {@code kept}, lowered to the first entry that the peer
+     * lacks, unless the entries from there up to {@code end} would take too much space.
+     */
     private long keepFor(Status.PeerProgress peer, long kept, long end) {
         long bytes = settings.checkpoints ? stateBytes : 0;
         long mayLack = peer.match() + 1;
-        // A member that has not answered this leader may also lack entries before the one at which it is probed.
+        // If a member has not answered this leader yet, its match index is unknown. It may lack even entries before its
+        // next index.
         long lacks = peer.match() == 0 ? peer.next() : mayLack;
         SnapshotReceivers.Receiver receiver = receivers.get(peer.id());
         if (receiver != null) {
@@ -121,7 +135,7 @@ public final class Compaction {
             mayLack = receiver.needed;
             lacks = receiver.needed;
         }
-        // No more than remains spare, which is half of what would be spare without these entries.
+        // Keep no more bytes than are still spare, which is half of what would be spare without these entries.
         bytes = Math.min(bytes, store.spareBytes());
         long low = Math.max(mayLack, log.firstIndex());
         if (bytes <= 0 || low >= kept || low > lacks) {

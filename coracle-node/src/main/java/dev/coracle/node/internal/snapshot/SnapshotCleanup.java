@@ -17,36 +17,39 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which stored snapshots are deleted: those that the log does not record, and old ones. Used only by the loop.
+ * Decides which stored snapshots to delete: old ones, and those that the log never recorded. Confined to the loop.
  *
- * <p>Invariant: the core sees a snapshot's message only if that snapshot is in the store and no deletion of it is under way.
- * Two transfers may store the same snapshot, so the deletion that follows the first message may hit the data of the second.
- * A message to which that may have happened waits here until the snapshot writer has looked.
+ * <p>Invariant: the Raft core sees an {@code InstallSnapshot} message only if its snapshot is in the store and is not
+ * being deleted. Two transfers may store the same snapshot, so a deletion after the first message may remove the data
+ * of the second. A message that may be affected waits here until the snapshot writer has checked that its data exists.
  */
 public final class SnapshotCleanup {
     private enum Presence {
         CERTAIN,
         UNCERTAIN,
-        /** The cleaning under way looks for it. */
+        /** The running cleanup checks whether the snapshot is still in the store. */
         BEING_CHECKED
     }
 
     private final int keptSnapshots;
 
-    /** The snapshots that are in the log or on their way there, and have not been purged. */
+    /** The snapshots that are recorded in the log, or are about to be, and have not been purged. */
     private final NavigableSet<EntryId> recorded =
             new TreeSet<>(Comparator.comparingLong(EntryId::index).thenComparingLong(EntryId::term));
 
-    /** The snapshots that were stored since the last cleaning. */
+    /** The snapshots that were stored since the last cleanup, and must be deleted unless the log records them. */
     private final Set<EntryId> stored = new LinkedHashSet<>();
 
-    /** The snapshot up to which the next cleaning purges; null if it purges nothing. */
+    /** The newest snapshot in use, up to which the next cleanup purges old snapshots; null if no purge is due. */
     private @Nullable EntryId purgeUpTo;
 
-    /** The highest index of a snapshot that was deleted without a record. */
+    /** The highest index of any snapshot that was deleted because the log had not recorded it. */
     private long discardedUpTo;
 
-    /** The message that is next, and what is known of its snapshot. */
+    /**
+     * The next {@code InstallSnapshot} message for the Raft core, or null. {@code presence} tells whether its data is
+     * known to exist.
+     */
     private Message.@Nullable InstallSnapshot waiting;
 
     private Presence presence = Presence.CERTAIN;
@@ -56,11 +59,14 @@ public final class SnapshotCleanup {
         keptSnapshots = settings.keptSnapshots;
     }
 
-    /** Deletes what an earlier run has stored and not recorded. Called before any agent or transport uses the store. */
+    /**
+     * Deletes the snapshots that were stored but not recorded in the log before a restart. Called before any agent or
+     * transport uses the store.
+     */
     public void recover(SnapshotStore store, long group, StoredLog log) throws StorageException {
         if (log.recoveredState().isEmpty()) {
-            // Nobody sends a snapshot to a node without a term. If there is one, the log was lost and it may be all
-            // that is left.
+            // A node without a term is never sent a snapshot. If one exists, the log was lost, and the snapshot may be
+            // the only remaining copy of the data. Delete nothing.
             return;
         }
         for (EntryId id : store.list(group)) {
@@ -72,7 +78,10 @@ public final class SnapshotCleanup {
         }
     }
 
-    /** The next message of a snapshot that the core may see now; null if there is none. */
+    /**
+     * Returns the next {@code InstallSnapshot} message whose data is known to be in the store, or null if there is
+     * none.
+     */
     public Message.@Nullable InstallSnapshot nextMessage(Inbox inbox) {
         while (waiting == null) {
             Inbox.ReceivedSnapshot received = inbox.pollSnapshot();
@@ -100,17 +109,17 @@ public final class SnapshotCleanup {
         return message.snapshot().metadata().id();
     }
 
-    /** Notes a snapshot that the next cleaning deletes, unless it is recorded by then. */
+    /** Registers a stored snapshot. The next cleanup deletes it unless the log has recorded it by then. */
     void onStored(EntryId id) {
         stored.add(id);
     }
 
-    /** Notes that the record of a snapshot is on its way into the log. */
+    /** Protects a snapshot from deletion, because its record is about to be written to the log. */
     public void onRecorded(EntryId id) {
         recorded.add(id);
     }
 
-    /** Notes that older snapshots are no longer needed. */
+    /** Records that the node now relies on this snapshot, so that older ones may be purged. */
     void onInUse(EntryId id) {
         if (purgeUpTo == null || id.isAtLeast(purgeUpTo)) {
             purgeUpTo = id;
@@ -121,7 +130,10 @@ public final class SnapshotCleanup {
         return !underWay && (purgeUpTo != null || presence == Presence.UNCERTAIN || !stored.isEmpty());
     }
 
-    /** Begins a cleaning. Every snapshot that is still to be recorded must have been passed to {@link #onRecorded}. */
+    /**
+     * Starts a cleanup, and returns the work for the snapshot writer. Every snapshot that the log will still record
+     * must have been passed to {@link #onRecorded} first.
+     */
     SnapshotWork.Clean begin() {
         EntryId wanted = waiting == null ? null : idOf(waiting);
         List<EntryId> unrecorded = stored.stream()
@@ -142,7 +154,10 @@ public final class SnapshotCleanup {
         return work;
     }
 
-    /** Ends a cleaning. A message whose snapshot is gone is dropped, and the leader sends both again. */
+    /**
+     * Finishes a cleanup. If the waiting message's snapshot turned out to be deleted, the message is dropped, and the
+     * leader sends the snapshot again.
+     */
     void finish(SnapshotWork.Cleaned result) {
         underWay = false;
         if (presence == Presence.BEING_CHECKED) {

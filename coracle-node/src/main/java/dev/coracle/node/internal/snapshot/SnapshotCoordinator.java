@@ -23,7 +23,11 @@ import dev.coracle.raft.RawNode;
 import dev.coracle.raft.SnapshotMetadata;
 import org.jspecify.annotations.Nullable;
 
-/** Leads a snapshot through its steps: the applier pins the state, the snapshot writer stores it, and the storage writer records it in the log. Confined to the loop, so it calls only the thread-safe methods of the state machine and the stores. */
+/**
+ * Leads a snapshot through its steps: the applier pins the state, the snapshot writer stores it, and the storage writer
+ * records it in the log. Confined to the loop, so it calls only the thread-safe methods of the state machine and the
+ * stores.
+ */
 public final class SnapshotCoordinator {
     private final long group;
     private final RawNode core;
@@ -76,7 +80,7 @@ public final class SnapshotCoordinator {
 
     /** Handles one result of the snapshot writer, if there is one, and returns the number of results handled. */
     public int takeResult() {
-        // Its record is one more write.
+        // A finished snapshot must be recorded in the log, which needs room for one more write.
         if (!writes.hasRoom()) {
             return 0;
         }
@@ -92,7 +96,8 @@ public final class SnapshotCoordinator {
     private void onSnapshotOutcome(SnapshotWork.Outcome result) {
         SnapshotMetadata snapshot = result.snapshot();
         if (snapshot.index() < schedule.newest().index()) {
-            // A leader's snapshot came in meanwhile. It answers the requests once it is recorded.
+            // A newer snapshot has arrived from the leader meanwhile. The waiting requests are answered once that
+            // snapshot is recorded.
             schedule.cancel();
             cleanup.onStored(snapshot.id());
         } else if (result instanceof SnapshotWork.Written written) {
@@ -112,7 +117,7 @@ public final class SnapshotCoordinator {
         if (written.failure() != null) {
             endSnapshot("it could not be written: " + written.failure(), snapshot);
         } else if (snapshot.index() == schedule.newest().index()) {
-            // It replaces a file whose record is in the log already.
+            // This snapshot replaces a file with the same index, which the log has already recorded.
             endSnapshot(null, snapshot);
         } else {
             schedule.advanceTo(snapshot, written.bytes());
@@ -123,9 +128,9 @@ public final class SnapshotCoordinator {
 
     /** Completes a snapshot of this node once its record is durable in the log. */
     public void onRecorded(SnapshotMetadata snapshot) {
-        // Still newer than what the log begins with, unless a leader's was written between the two.
+        // The snapshot is ignored if a newer one from the leader was recorded in the meantime.
         if (log.advanceSnapshot(snapshot)) {
-            // Not the sum: both count the files that were copied.
+            // Take the larger size rather than the sum, because both sizes include the copied files.
             compaction.snapshotAdvanced(Math.max(schedule.writtenBytes(), stateMachine.snapshotFileBytes()));
         }
         cleanup.onInUse(snapshot.id());
@@ -153,7 +158,9 @@ public final class SnapshotCoordinator {
     }
 
     /**
-     * Tells whether a snapshot may be sent to a follower. A follower ignores a snapshot whose configuration does not include it, and would wait forever. In that case the transfer is reported as failed, and a new snapshot is scheduled.
+     * Tells whether a snapshot may be sent to a follower. A follower ignores a snapshot whose configuration does not
+     * include it, and would wait forever. In that case the transfer is reported as failed, and a new snapshot is
+     * scheduled.
      */
     public boolean approveTransfer(Message.InstallSnapshot install) {
         if (!install.snapshot().metadata().confState().contains(install.to())) {
@@ -165,7 +172,9 @@ public final class SnapshotCoordinator {
         return true;
     }
 
-    /** Schedules a new snapshot if the snapshot store needs the disk space that replacing the current one would free. */
+    /**
+     * Schedules a new snapshot if the snapshot store needs the disk space that replacing the current one would free.
+     */
     public void replaceIfStoreNeedsRoom() {
         if (snapshotStore.takeDemandForRoom(group)) {
             schedule.forceReplacement();
@@ -179,8 +188,8 @@ public final class SnapshotCoordinator {
     }
 
     private void beginCleaning() {
-        // Else a stored snapshot may yet be recorded: one that the core has accepted, or this node's own of the same
-        // id.
+        // Wait while the core has pending output or a snapshot is in progress. In either case a stored snapshot may be
+        // about to be recorded, and must not be deleted.
         if (cleanup.isDue() && !core.hasReady() && !schedule.isUnderWay()) {
             handToSnapshotWriter(cleanup.begin());
         }
@@ -192,7 +201,7 @@ public final class SnapshotCoordinator {
         boolean due = schedule.isDue(nowNanos) || requested;
         SnapshotMetadata newest = schedule.newest();
         if (index < newest.index()) {
-            // A leader's is on its way into the log.
+            // A snapshot from the leader is being recorded in the log, so no local snapshot is needed.
             return;
         }
         if (due && (index > newest.index() || schedule.isObsolete())) {
@@ -206,7 +215,7 @@ public final class SnapshotCoordinator {
             if (fault == null) {
                 handToSnapshotWriter(new SnapshotWork.Verify(newest));
             } else {
-                // A replacement would have the same fault.
+                // A new snapshot would have the same fault, so fail the requests instead of taking one.
                 endSnapshot(fault, newest);
             }
         } else if (due) {

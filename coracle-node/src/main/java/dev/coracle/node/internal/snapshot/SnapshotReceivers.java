@@ -8,23 +8,23 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The followers that are sent a snapshot, until they have caught up with the log behind it: were that compacted meanwhile,
- * they would need another snapshot, and again another while they get that.
+ * Tracks the followers that were sent a snapshot, until they have caught up with the entries after it. If those entries
+ * were compacted meanwhile, a follower would need another snapshot, possibly again and again. Confined to the loop.
  */
 final class SnapshotReceivers {
-    /** After how many election timeouts without gaining on the leader a receiver counts as stalled. */
+    /** A follower counts as stalled if its lag has not shrunk for this many election timeouts. */
     private static final int STALL_TIMEOUTS = 30;
 
-    /** One follower, as of the last {@link #update}. */
+    /** The progress of one follower that was sent a snapshot, as of the last {@link #update}. */
     static final class Receiver {
         private final long snapshot;
         private long minLag = Long.MAX_VALUE;
         private long gainedAtTick;
 
-        /** The first index that it needs from the log. */
+        /** The index of the first log entry that the follower needs. */
         long needed;
 
-        /** Whether it has stopped, or is slower than the log grows. */
+        /** Whether the follower has stopped, or catches up more slowly than the log grows. */
         boolean stalled;
 
         Receiver(long snapshot) {
@@ -51,8 +51,8 @@ final class SnapshotReceivers {
     }
 
     /**
-     * Notes how far each one is. Forgets those that are no followers any more, did not get their snapshot, or have got it and
-     * need nothing before {@code caughtUp}.
+     * Updates the progress of each tracked follower. A follower is no longer tracked if it has left, if its transfer
+     * failed, or if it has installed the snapshot and needs no entry before {@code caughtUp}.
      */
     void update(Status status, long caughtUp) {
         receivers.entrySet().removeIf(each -> {
@@ -66,12 +66,14 @@ final class SnapshotReceivers {
         });
     }
 
-    /** Returns whether the follower is still a receiver. */
+    /** Updates one follower's progress, and returns whether the follower must still be tracked. */
     private boolean updateReceiver(Receiver receiver, Status.PeerProgress peer, long commit, long caughtUp) {
         boolean installed = peer.match() >= receiver.snapshot;
-        // It is probed behind the snapshot, unless that has failed: then it is probed behind what it has.
+        // Until the snapshot is installed, the follower needs the log from its next index. That is just after the
+        // snapshot, or after the follower's own last entry if the transfer failed.
         receiver.needed = installed ? peer.match() + 1 : peer.next();
-        // A transfer may take any time. The transport ends one that makes no progress.
+        // A running transfer never counts as stalled, however long it takes. The transport cancels one that makes no
+        // progress.
         long lag = peer.pendingSnapshot() > 0 ? Long.MAX_VALUE : commit - receiver.needed;
         if (lag < receiver.minLag || peer.pendingSnapshot() > 0) {
             receiver.minLag = lag;

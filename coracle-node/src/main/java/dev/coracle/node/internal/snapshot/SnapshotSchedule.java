@@ -7,12 +7,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * When the next snapshot is due, and who waits for it. One is under way at a time: pinned by the applier, written by the
- * snapshot writer, recorded in the log by the storage writer. The check that the newest snapshot can still be read takes the
- * place of a snapshot under way.
+ * Decides when the next snapshot is due, and holds the requests that wait for one. At most one snapshot is in progress
+ * at a time. A verification, which checks that the newest snapshot is still readable, also counts as a snapshot in
+ * progress. Confined to the loop.
  */
 public final class SnapshotSchedule {
-    /** What a snapshot may have and still cost so little that the number of entries alone decides about the next one. */
+    /** Snapshots up to this size are cheap, so {@code snapshotGrowthPercent} does not delay the next one. */
     static final long SMALL_BYTES = 4 << 20;
 
     private final long everyEntries;
@@ -20,13 +20,19 @@ public final class SnapshotSchedule {
     private final long everyNanos;
     private final int growthPercent;
 
-    /** Whether a limit counts however little the log has grown, because the application has set it. */
+    /**
+     * Whether the application set the entry limit explicitly, so that it applies however little the log has grown. The
+     * next field says the same of the byte limit.
+     */
     private final boolean exactEntries;
 
     private final boolean exactBytes;
     private final long verifyDelayNanos;
 
-    /** Ascending by least index. Invariant: a request succeeds only with a recorded snapshot that covers that index. */
+    /**
+     * The waiting snapshot requests, in ascending order of {@code minIndex}. Invariant: a request succeeds only with a
+     * recorded snapshot that covers its {@code minIndex}.
+     */
     private final List<Request.TakeSnapshot> waiting = new ArrayList<>();
 
     private boolean underWay;
@@ -34,21 +40,30 @@ public final class SnapshotSchedule {
     private long entriesSince;
     private long bytesSince;
 
-    /** Since when the interval runs, if it does: it begins at the first look after the start or after a snapshot. */
+    /**
+     * The start of the interval for timed snapshots. The first {@link #isDue} after the node's start or after a
+     * snapshot sets it.
+     */
     private long sinceNanos;
 
     private boolean intervalStarted;
 
-    /** What the last snapshot that was written here took; 0 if it is not known. */
+    /** The size of the last snapshot that this node wrote, or 0 if it is not known. */
     private long writtenBytes;
 
-    /** The newest snapshot that the log knows or will know once all writes that are queued are done. */
+    /** The newest snapshot that is recorded in the log, or whose record is queued for writing. */
     private SnapshotMetadata newest;
 
-    /** Whether the newest snapshot is unreadable or wastes room, so that it is replaced even if nothing was applied since. */
+    /**
+     * Whether the newest snapshot is unreadable or wastes disk space. It is then replaced even if no entry was applied
+     * since.
+     */
     private boolean obsolete;
 
-    /** Whether a transfer has failed since the last snapshot or check, and when the check for it is due. */
+    /**
+     * Whether a snapshot transfer has failed since the last snapshot or verification. A verification is then due at
+     * {@code verifyAtNanos}.
+     */
     private boolean transferFailed;
 
     private long verifyAtNanos;
@@ -76,13 +91,13 @@ public final class SnapshotSchedule {
         return writtenBytes;
     }
 
-    /** Counts an entry that was handed to the applier. */
+    /** Counts a committed entry towards the limits that trigger the next snapshot. */
     public void count(int sizeBytes) {
         entriesSince++;
         bytesSince += sizeBytes;
     }
 
-    /** Tells whether a snapshot is to be begun without a request. */
+    /** Tells whether a snapshot should start now, even if no caller has requested one. */
     boolean isDue(long nowNanos) {
         if (!intervalStarted) {
             intervalStarted = true;
@@ -95,12 +110,15 @@ public final class SnapshotSchedule {
         return !underWay && (wanted || intervalElapsed || limitReached);
     }
 
-    /** Tells whether a request waits that a snapshot at {@code index} would answer. */
+    /** Tells whether a snapshot at {@code index} could start now and would satisfy a waiting request. */
     boolean isRequested(long index) {
         return !underWay && !waiting.isEmpty() && waiting.get(0).minIndex <= index;
     }
 
-    /** Notes a failed transfer. Most failures are the receiver's, so those of one election timeout share a check. */
+    /**
+     * Schedules a verification of the newest snapshot after a failed transfer. Most failures are the receiver's fault,
+     * so all failures within one election timeout share one verification.
+     */
     public void onTransferFailed(long nowNanos) {
         if (!transferFailed && !underWay) {
             transferFailed = true;
@@ -117,13 +135,19 @@ public final class SnapshotSchedule {
         transferFailed = false;
     }
 
-    /** Ends a check that failed. The requests wait for the replacement. */
+    /**
+     * Marks the newest snapshot as unreadable, so that a replacement is taken. Waiting requests keep waiting for the
+     * replacement.
+     */
     void verificationFailed() {
         underWay = false;
         obsolete = true;
     }
 
-    /** Makes one due even if nothing was applied since the newest, unless one is under way. */
+    /**
+     * Makes a new snapshot due even if no entry was applied since the newest one. Does nothing while a snapshot is in
+     * progress.
+     */
     void forceReplacement() {
         obsolete |= !underWay;
     }
@@ -132,12 +156,15 @@ public final class SnapshotSchedule {
         return obsolete;
     }
 
-    /** Tells whether the log has grown by enough of what the next snapshot will take. */
+    /** Tells whether the log has grown enough, relative to the size of the last snapshot, to justify the next one. */
     private boolean hasGrown() {
         return writtenBytes <= SMALL_BYTES || bytesSince >= writtenBytes / 100 * growthPercent;
     }
 
-    /** Makes one due that is newer than the configuration now: for a member that the newest one does not know. */
+    /**
+     * Makes a new snapshot due, for a member that is missing from the newest snapshot's configuration. Does nothing
+     * while a snapshot is in progress.
+     */
     void demand() {
         demanded = !underWay;
     }
@@ -150,13 +177,13 @@ public final class SnapshotSchedule {
         startCounting();
     }
 
-    /** Notes the newest one, written here and about to be recorded, and how many bytes its data took. */
+    /** Records a snapshot that this node has written, and its size, as the newest one. */
     public void advanceTo(SnapshotMetadata snapshot, long bytes) {
         newest = snapshot;
         writtenBytes = bytes;
     }
 
-    /** Notes a leader's, which covers everything that was counted. */
+    /** Records a snapshot from the leader as the newest one, and restarts the counting towards the next snapshot. */
     void receive(SnapshotMetadata snapshot) {
         newest = snapshot;
         writtenBytes = 0;
@@ -170,13 +197,16 @@ public final class SnapshotSchedule {
         intervalStarted = false;
     }
 
-    /** Ends the one under way without a result. The requests wait for the next one. */
+    /** Ends the snapshot in progress without a result. Waiting requests keep waiting for the next snapshot. */
     void cancel() {
         underWay = false;
         demanded = false;
     }
 
-    /** Ends the one under way, and returns the requests that it covers. Later ones wait for the next snapshot. */
+    /**
+     * Ends the snapshot in progress, and returns the requests that a snapshot at {@code index} satisfies. The other
+     * requests keep waiting.
+     */
     List<Request.TakeSnapshot> finish(long index) {
         cancel();
         List<Request.TakeSnapshot> covered =
@@ -185,7 +215,7 @@ public final class SnapshotSchedule {
         return covered;
     }
 
-    /** Lets a request wait for a snapshot that covers the commit index. */
+    /** Adds a request that waits for a snapshot covering at least the index {@code commit}. */
     public void await(Request.TakeSnapshot request, long commit) {
         request.minIndex = commit;
         waiting.removeIf(other -> !other.isOpen());

@@ -21,7 +21,10 @@ import org.jctools.queues.atomic.SpscAtomicArrayQueue;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Writes pinned states to the snapshot store, which may take long, verifies snapshots, and deletes those that are not needed. */
+/**
+ * The agent that does the slow work on the snapshot store: it writes pinned states, verifies snapshots, and deletes
+ * unneeded ones.
+ */
 public final class SnapshotWriter extends ApplicationAgent {
     private static final Logger LOGGER = LoggerFactory.getLogger(Logging.NAME);
 
@@ -103,8 +106,8 @@ public final class SnapshotWriter extends ApplicationAgent {
     }
 
     /**
-     * Writes a snapshot. A full disk or a state that cannot be written costs this snapshot, not the node: the log still
-     * has everything, and the next attempt begins a new file.
+     * Writes a snapshot. An {@link IOException}, from a full disk for example, fails only this snapshot and does not
+     * stop the node. The log still has all entries, and the next attempt starts a new file.
      */
     private SnapshotWork.Written write(PinnedState pinned) throws StorageException {
         long begin = clock.nanoTime();
@@ -114,7 +117,7 @@ public final class SnapshotWriter extends ApplicationAgent {
                 SnapshotStore.Sink sink = store.create(group, pinned.metadata)) {
             out = new CountedOutput(sink.data());
             state.writeTo(out);
-            // Foreign code may have left the thread interrupted: that must not reach the store.
+            // Clear an interrupt flag that the state machine may have set, since it could close the store's files.
             Thread.interrupted();
             out.flush();
             synchronized (this) {
@@ -131,7 +134,7 @@ public final class SnapshotWriter extends ApplicationAgent {
         }
     }
 
-    /** Counts what passes through, and lets nothing pass once the writer is abandoned. */
+    /** Counts the bytes written, and refuses further writes once the closing node has abandoned the snapshot writer. */
     private final class CountedOutput extends FilterOutputStream {
         private long bytes;
 

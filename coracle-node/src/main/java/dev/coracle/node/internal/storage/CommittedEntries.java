@@ -9,12 +9,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Committed entries on their way to the applier, in the order of the log. A configuration change waits until the disk
- * knows that it is committed, and the entries behind it wait with it. The loop's.
+ * Holds committed entries, in log order, until they may be applied. A configuration change waits until a commit index
+ * that covers it is on disk, and later entries wait with it. Confined to the loop.
  *
- * <p>Invariant: a configuration that was in force on a node is in force again after each of its restarts. Its operator
- * may have thrown away the disks of members that it no longer has; the older configuration, of which they were a part,
- * would wait for them for ever.
+ * <p>Invariant: once a configuration has taken effect on a node, a restart never goes back to an older one. The
+ * operator may have discarded the disks of removed members, and the older configuration would wait for those members
+ * forever.
  */
 public final class CommittedEntries {
     private final OutstandingWrites writes;
@@ -32,26 +32,27 @@ public final class CommittedEntries {
         waiting.addLast(committed);
     }
 
-    /** Takes the next ones that may be applied; null if there are none. */
+    /** Removes and returns the next batch of entries that may be applied, or null if there is none. */
     public Message.@Nullable StorageApply poll() {
         Message.StorageApply next = waiting.peekFirst();
         return next == null || lastChange(next) > writes.durableCommit() ? null : waiting.removeFirst();
     }
 
     /**
-     * Tells whether a message is a snapshot that must be dropped; the leader sends it again. The core takes over a snapshot's
-     * configuration at once, and would apply the older change that waits here on top of that.
+     * Tells whether a message is a snapshot that must be dropped because committed entries are still waiting here. The
+     * Raft core would adopt the snapshot's configuration at once, and later apply the older waiting change on top of
+     * it. The leader sends the snapshot again.
      */
     public boolean wouldBeOvertakenBy(Message message) {
         return message instanceof Message.InstallSnapshot && !waiting.isEmpty();
     }
 
-    /** Checks that nothing is left of what a leader's snapshot replaces. */
+    /** Checks that no committed entries are still waiting when a leader's snapshot replaces the log. */
     public void requireNone() {
         Check.that(waiting.isEmpty(), "a snapshot overtakes committed entries");
     }
 
-    /** The index of the last configuration change; 0 if there is none. */
+    /** Returns the index of the last configuration change among the entries, or 0 if there is none. */
     private static long lastChange(Message.StorageApply committed) {
         List<Entry> entries = committed.entries();
         for (int i = entries.size() - 1; i >= 0; i--) {

@@ -14,7 +14,10 @@ import org.jctools.queues.atomic.SpscAtomicArrayQueue;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Reads entries from the disk that are not in memory any more, so that the loop does not wait for them. */
+/**
+ * The agent that reads log entries from disk when they are no longer cached, so that the loop does not block on the
+ * read.
+ */
 public final class EntryReader extends NodeAgent {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
@@ -58,7 +61,7 @@ public final class EntryReader extends NodeAgent {
         return 1;
     }
 
-    /** Reads as {@link LogStore#read} does, and tells the observer. */
+    /** Reads entries with {@link LogStore#read}, and reports the read to the storage observer. */
     static List<Entry> read(NodeSettings settings, LogStore log, long low, long high, long maxSize)
             throws StorageException {
         long begin = settings.storageClock.nanoTime();

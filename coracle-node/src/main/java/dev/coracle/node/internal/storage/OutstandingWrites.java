@@ -15,11 +15,12 @@ import org.jctools.queues.atomic.SpscAtomicArrayQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The writes that are out with the storage writer, and what they tell of the disk: whether it has room for more, and
- * whether it hangs. The loop's.
+ * Submits writes to the storage writer and tracks the unfinished ones, to apply back-pressure and to detect a hung
+ * disk. Confined to the loop.
  *
- * <p>A commit index that moves is no reason to wake the storage writer. It is only a head start for restarts, so it is
- * postponed: to the next write, to the record of a snapshot, which must not reach further than it, or to the next tick.
+ * <p>A write that only advances the commit index is postponed, since a stored commit index merely speeds up a restart.
+ * It goes out with the next write, at the next tick, or with the next snapshot record, which must never be ahead of the
+ * stored commit index.
  */
 public final class OutstandingWrites {
     private final SpscAtomicArrayQueue<WriteWork> writes;
@@ -29,27 +30,36 @@ public final class OutstandingWrites {
     private final int maxOutstanding;
     private final long hangTicks;
 
-    /** Those added and not taken back; at most one more than {@code maxOutstanding}, since who adds asks for room first. */
+    /**
+     * The number of submitted writes that the loop has not taken back. Callers check {@link #hasRoom} first, so it
+     * exceeds {@code maxOutstanding} by at most one.
+     */
     private int count;
 
-    /** What the storage writer was last given, of term and vote. */
+    /** The last hard state that was submitted to the storage writer. */
     private HardState state;
 
-    /** The newest state that the storage writer has not been given, whose commit index alone is new; or null. */
+    /** A newer hard state that differs only in its commit index and has not been submitted yet, or null. */
     private @Nullable HardState postponed;
 
-    /** Whether all that came back is durable, too: what nobody waits for need not be. */
+    /**
+     * Whether all finished writes have also been synced. The storage writer skips the sync for a write that has no
+     * responses.
+     */
     private boolean allDurable = true;
 
-    /** A commit index that is on the disk for certain. */
+    /** A commit index that is known to be durable. The disk may hold a higher one. */
     private long durableCommit;
 
-    /** Whether a hard state was ever written, and whether one is durable: a restart then sees that the node has run. */
+    /**
+     * Whether a hard state has been written since the start. {@code stateDurable} tells whether one is durable, so that
+     * a restart would not mistake this node for a new one.
+     */
     private boolean stateWritten;
 
     private boolean stateDurable;
 
-    /** When the disk last showed that it works: a write came back, or there was none to come back. */
+    /** The tick at which a write last finished, or at which a write was submitted to an idle storage writer. */
     private long lastProgressTick;
 
     public OutstandingWrites(
@@ -57,7 +67,8 @@ public final class OutstandingWrites {
         this.state = recovered;
         this.stateDurable = !recovered.isEmpty();
         this.durableCommit = storedCommit;
-        // A commit index raised by recovery must be durable before a snapshot or a configuration relies on it.
+        // Recovery may have raised the commit index above the stored one. It must be written before a snapshot or a
+        // configuration relies on it.
         this.postponed = recovered.commit() > storedCommit ? recovered : null;
         this.writes = channels.writes();
         this.written = channels.written();
@@ -75,12 +86,18 @@ public final class OutstandingWrites {
         return count < maxOutstanding;
     }
 
-    /** Entries leave the other half to what a slow disk must not delay: heartbeats, votes, reads. */
+    /**
+     * Tells whether more entries may be written. Entries may use only half of the write limit, so that a slow disk does
+     * not hold up heartbeats, votes and reads.
+     */
     public boolean hasRoomForEntries() {
         return count < maxOutstanding / 2;
     }
 
-    /** In ticks and not in time, since a process that was stopped says nothing about its disk. */
+    /**
+     * Tells whether writes are outstanding and none has finished for two election timeouts. This counts ticks rather
+     * than time, so that a paused process does not blame its disk.
+     */
     public boolean diskHangs() {
         return count > 0 && ticks.now() - lastProgressTick > hangTicks;
     }
@@ -89,7 +106,10 @@ public final class OutstandingWrites {
         return stateDurable;
     }
 
-    /** Postpones a write if that can be, which is as good as done then. */
+    /**
+     * Postpones a write that changes at most the commit index, unless its responses must wait for earlier writes.
+     * Returns whether it did; the caller then treats the write as finished.
+     */
     public boolean maybePostpone(Message.StorageAppend append) {
         HardState next = append.hardState();
         boolean movesCommitAlone = append.entries().isEmpty()
@@ -105,7 +125,7 @@ public final class OutstandingWrites {
         return true;
     }
 
-    /** Hands over what was postponed, if there is something. */
+    /** Submits the postponed commit index to the storage writer, if there is one and there is room. */
     public void addPostponed() {
         HardState next = postponed;
         if (next != null && hasRoom()) {
@@ -113,7 +133,10 @@ public final class OutstandingWrites {
         }
     }
 
-    /** Hands the storage writer one of the core's writes; there must be room. */
+    /**
+     * Submits a write from the Raft core, together with any postponed commit index. The caller must have checked
+     * {@link #hasRoom}.
+     */
     public void add(Message.StorageAppend append) {
         HardState next = append.hardState().isEmpty() ? postponed : append.hardState();
         postponed = null;
@@ -126,15 +149,16 @@ public final class OutstandingWrites {
                 append.from(), next, append.entries(), append.snapshot(), append.responses())));
     }
 
-    /** A commit index that is on the disk for certain; it may know a higher one. */
+    /** Returns a commit index that is known to be durable. The disk may hold a higher one. */
     long durableCommit() {
         return durableCommit;
     }
 
     /**
-     * Hands the storage writer the newest commit index, to be made durable; one such write may exceed the room.
+     * Submits the newest commit index to be written and synced. One such write may exceed the limit on outstanding
+     * writes.
      *
-     * @param atLeast what the core has committed for certain
+     * @param atLeast an index that the Raft core has committed, which the written commit index must cover
      */
     void addCommit(long atLeast) {
         state = postponed == null ? state : postponed;
@@ -143,7 +167,10 @@ public final class OutstandingWrites {
         submit(new WriteWork.Commit(state));
     }
 
-    /** Hands the storage writer the record of a snapshot; there must be room. */
+    /**
+     * Submits the log record of a snapshot, together with any postponed commit index. The caller must have checked
+     * {@link #hasRoom}.
+     */
     public void add(SnapshotMetadata snapshot) {
         HardState next = postponed == null ? HardState.EMPTY : postponed;
         state = postponed == null ? state : postponed;
@@ -161,8 +188,8 @@ public final class OutstandingWrites {
     }
 
     /**
-     * Takes back the next one that is done, in the order of the writes; null if there is none. None is left out, as the core
-     * needs it: a write that fails stops the node.
+     * Returns the next finished write, or null if there is none. Writes finish in order and none is skipped, as the
+     * Raft core requires; a failed write stops the node.
      */
     @Nullable
     public WriteWork takeDone() {

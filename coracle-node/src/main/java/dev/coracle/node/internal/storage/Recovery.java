@@ -15,11 +15,11 @@ import dev.coracle.raft.SnapshotMetadata;
 import java.util.List;
 import org.jctools.queues.atomic.SpscAtomicArrayQueue;
 
-/** Reads what a log holds at a start, and repairs what a crash between two records of one write can have left. */
+/** Reads a node's state from its log at startup, and repairs what a crash in the middle of a write may have left. */
 public final class Recovery {
     private Recovery() {}
 
-    /** Recovers the log. If its entries cannot be read, the node is stopped before its first turn. */
+    /** Recovers the log. If its entries cannot be read, the node is marked as failed before it does any work. */
     public static StoredLog recover(
             NodeSettings settings,
             LogStore log,
@@ -36,11 +36,13 @@ public final class Recovery {
                     found.lastIndex());
         }
         if (hardState.isEmpty() && settings.firstLeader != RawNode.NONE) {
-            // It leads in the first term without having asked: the vote is its, and nobody else's.
+            // The configured first leader leads term 1 without an election. Record a vote for it, so that this node
+            // cannot vote for another node in that term.
             hardState = new HardState(1, settings.firstLeader, 0);
         }
         if (hardState.isEmpty() && found.snapshot().index() == 0) {
-            // The first write ends with a term, so nothing was ever synced or acknowledged.
+            // A node's first write ends with a hard state. Without one, nothing was synced or acknowledged, so any
+            // entries can be discarded.
             found = new LogStore.Recovered(
                     hardState, found.snapshot(), List.of(found.terms().get(0)), 0);
         }
@@ -48,7 +50,8 @@ public final class Recovery {
         long term = hardState.term();
         long vote = hardState.vote();
         if (lastTerm > term) {
-            // The entries arrived, the term after them did not. No vote of that term can have left this node.
+            // The crash came after the entries were written but before their term's hard state. This node cannot have
+            // sent a vote in that term.
             term = lastTerm;
             vote = RawNode.NONE;
         }
@@ -67,10 +70,12 @@ public final class Recovery {
     }
 
     /**
-     * The stored commit index, or the index of the last but one configuration change if that is higher. A leader appends a
-     * change only after the previous one is committed, so each change proves that. Without this, a node whose write was torn
-     * before the commit index would count votes by a configuration two changes old, whose majorities need not overlap with
-     * the current ones.
+     * Returns the stored commit index, or the index of the second-to-last configuration change if that is higher. A
+     * leader appends a change only after the previous one is committed, so each change proves the commit of its
+     * predecessor.
+     *
+     * <p>Without this, a node that crashed before writing its commit index could count votes by a configuration that is
+     * two changes old, whose majorities need not overlap with the current ones.
      */
     private static long provenCommit(NodeSettings settings, LogStore log, long stored, long lastIndex)
             throws StorageException {

@@ -18,17 +18,17 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jctools.queues.atomic.SpscAtomicArrayQueue;
 
 /**
- * The storage thread's work: writes all that is queued and syncs once for all of it. What piles up during a sync is the
- * next batch; no timer waits for more.
+ * The agent that writes to the log. It appends all queued writes and then syncs once for the whole batch. Writes that
+ * arrive during a sync form the next batch; the writer never waits for more.
  */
 public final class StorageWriter extends NodeAgent {
-    /** What a record in the log takes besides the entry, generously. */
+    /** An upper bound for the bytes that a log record adds to its entry. */
     private static final int RECORD_BYTES = 32;
 
-    /** What the records of a write's hard state and snapshot take besides their configuration, generously. */
+    /** An upper bound for the size of a write's hard state and snapshot records, without the snapshot's member ids. */
     private static final int STATE_BYTES = 512;
 
-    /** What an id takes in a snapshot's record. */
+    /** An upper bound for the size of one member id in a snapshot record. */
     private static final int ID_BYTES = 11;
 
     private final long group;
@@ -37,14 +37,17 @@ public final class StorageWriter extends NodeAgent {
     private final SpscAtomicArrayQueue<WriteWork> work;
     private final SpscAtomicArrayQueue<WriteWork> finished;
 
-    /** Up to where the loop needs no entries any more. No place in the queue, where it would wait on a full disk. */
+    /**
+     * The index up to which the loop allows entries to be released. It bypasses the write queue, which is blocked when
+     * a full disk most needs the space.
+     */
     private final AtomicLong releasableIndex;
 
     private long released;
     private final Runnable wakeLoop;
 
     private final List<WriteWork> batch = new ArrayList<>();
-    /** Bytes of entries since the last sync. */
+    /** The size of the entries written since the last sync. */
     private long unsyncedBytes;
     /** Whether anything was written since the last sync. */
     private boolean dirty;
@@ -80,7 +83,7 @@ public final class StorageWriter extends NodeAgent {
         while (bytes < maxBatchBytes) {
             WriteWork next = work.peek();
             if (next == null || !log.makeRoom(group, maxBytes(next))) {
-                // On a full disk the work stays where it is, unanswered, and the turns to come ask again.
+                // If the disk is full, the write stays in the queue, and a later turn tries it again.
                 break;
             }
             work.poll();
@@ -88,7 +91,7 @@ public final class StorageWriter extends NodeAgent {
                 Message.StorageAppend message = append.message();
                 write(message);
                 bytes += size(message.entries());
-                // Without responses nobody is told, so nothing need be durable yet (thesis §10.2.1).
+                // A write without responses acknowledges nothing, so it need not be durable yet (thesis §10.2.1).
                 mustSync |=
                         !message.responses().isEmpty() || !message.snapshot().isEmpty();
             } else if (next instanceof WriteWork.Record record) {
@@ -124,7 +127,7 @@ public final class StorageWriter extends NodeAgent {
     }
 
     private void write(Message.StorageAppend message) throws StorageException {
-        // The snapshot first: a hard state that commits its index must not be found without it.
+        // Write the snapshot first, so that recovery never finds a hard state that commits a missing snapshot.
         if (!message.snapshot().isEmpty()) {
             log.appendSnapshot(group, message.snapshot().metadata());
             dirty = true;
@@ -134,7 +137,8 @@ public final class StorageWriter extends NodeAgent {
         if (entries.isEmpty() && hardState.isEmpty()) {
             return;
         }
-        // Recovery tells torn writes from damage by how far one batch can reach, so a batch never exceeds its limit.
+        // Never write more than maxBatchBytes between two syncs. Recovery relies on that limit to tell a torn write
+        // from corruption.
         int from = 0;
         for (int i = 0; i < entries.size(); i++) {
             long size = (long) entries.get(i).encodedSize() + RECORD_BYTES;
@@ -152,7 +156,7 @@ public final class StorageWriter extends NodeAgent {
         dirty = true;
     }
 
-    /** Syncs, unless all that was written is durable already: an answer alone costs nothing. */
+    /** Syncs the log, unless nothing was written since the last sync. */
     private void sync() throws StorageException {
         if (dirty) {
             log.sync();
@@ -165,7 +169,10 @@ public final class StorageWriter extends NodeAgent {
         unsyncedBytes = 0;
     }
 
-    /** A received snapshot replaces the log. What a snapshot of this node covers, the loop decides about. */
+    /**
+     * Releases the entries that a snapshot from the leader has replaced. For this node's own snapshots, the loop
+     * decides what to release.
+     */
     private void release(WriteWork done) throws StorageException {
         if (done instanceof WriteWork.Append append
                 && !append.message().snapshot().isEmpty()) {
@@ -173,7 +180,7 @@ public final class StorageWriter extends NodeAgent {
         }
     }
 
-    /** The most bytes that a write takes in the log. */
+    /** Returns an upper bound for the bytes that a write adds to the log. */
     private static long maxBytes(WriteWork next) {
         if (next instanceof WriteWork.Append append) {
             Message.StorageAppend message = append.message();

@@ -24,25 +24,25 @@ import org.jctools.queues.atomic.SpscAtomicArrayQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the core reads of the log that is stored: the terms of all of it, and the entries at its end, which are kept in
- * memory up to a limit. Older ones are on the disk, and fetched by the {@link EntryReader} while the loop goes on; they
- * do not displace those at the end. The loop's alone.
+ * The Raft core's view of the stored log. It knows the terms of all entries, and caches the newest entries in memory.
+ * The {@link EntryReader} fetches older entries from disk while the loop continues; they do not displace cached
+ * entries. Confined to the loop.
  *
  * <pre>
- *   compacted | on disk only            | on disk and in memory |  the core's own: not stored yet
+ *   compacted | on disk only            | on disk and in memory |  only in the core: not stored yet
  *             ^ firstIndex              ^ tail.firstIndex       ^ lastIndex + 1
  * </pre>
  */
 public final class StoredLog implements Storage {
-    /** How many reads may be with the reader; more wait here. */
+    /** The capacity of the entry reader's queue. Further disk reads wait in this class. */
     public static final int FETCH_CAPACITY = 64;
 
-    /** What an entry takes in memory beside its bytes, about. */
+    /** The approximate memory that an entry needs in addition to its encoded size. */
     private static final int ENTRY_OVERHEAD_BYTES = 64;
 
     /**
-     * However short they are: an entry that is kept lives long enough to be copied by the collector, again and again, and
-     * each pause of the process grows with their number.
+     * The maximum number of cached entries, however small they are. The garbage collector copies cached entries
+     * repeatedly, so its pauses grow with their number.
      */
     private static final int MAX_CACHED_ENTRIES = 8 << 10;
 
@@ -54,21 +54,27 @@ public final class StoredLog implements Storage {
     private final HardState recoveredState;
     private final long storedCommit;
 
-    /** The index of the snapshot at the start. A store need not have verified the entries up to it. */
+    /**
+     * The index of the snapshot from which the node started. The log store may not have verified the entries up to this
+     * index.
+     */
     private final long recoveredIndex;
 
     private SnapshotMetadata snapshot;
     private TermIndex terms;
 
-    /** The entries at the end. Everything up to its first index is forgotten here, and on the disk only. */
+    /** The cache of the newest entries. Entries before its first index are on disk only. */
     private MemoryStorage tail;
 
     private long tailBytes;
 
-    /** The bytes appended since {@link #evictUsed}. */
+    /** The size of the entries appended since the last {@link #evictUsed}. */
     private long newBytes;
 
-    /** For whom the reader is at work, or has been: by member, {@link RawNode#APPLY_THREAD} among them. */
+    /**
+     * The running disk reads, by the id of the follower that needs the entries, or by {@link RawNode#APPLY_THREAD} for
+     * the state machine. The next map holds the finished reads under the same keys.
+     */
     private final Map<Long, FetchWork> fetching = new LinkedHashMap<>();
 
     private final Map<Long, FetchWork> fetched = new LinkedHashMap<>();
@@ -93,7 +99,7 @@ public final class StoredLog implements Storage {
         this.tail = emptyTailAfter(terms.lastIndex());
     }
 
-    /** An empty tail. */
+    /** Creates an empty cache whose first entry will follow {@code index}. */
     private MemoryStorage emptyTailAfter(long index) {
         MemoryStorage empty = new MemoryStorage();
         if (index > 0) {
@@ -106,7 +112,10 @@ public final class StoredLog implements Storage {
         return recoveredState;
     }
 
-    /** The commit index that the disk had at the start; {@link Recovery} may have raised that of the recovered state. */
+    /**
+     * Returns the commit index that was on disk at startup. {@link Recovery} may have put a higher one into
+     * {@link #recoveredState}.
+     */
     public long storedCommit() {
         return storedCommit;
     }
@@ -116,8 +125,8 @@ public final class StoredLog implements Storage {
     }
 
     /**
-     * Lets the log begin with the entries before the recovered snapshot that the store still has. Called once, after the
-     * core is built: that takes all before the first index for applied, and the rest for not applied.
+     * Extends the log backwards with the entries before the recovered snapshot that the store still has. Call this
+     * once, after the Raft core is created, because a new core treats every entry in the log as not yet applied.
      */
     public void includeRetained() {
         List<EntryId> retained = store.retainedTerms(settings.group);
@@ -126,14 +135,16 @@ public final class StoredLog implements Storage {
         }
         terms = TermIndex.of(retained, lastIndex());
         Check.that(terms.holds(snapshot.id()), "the retained entries do not lead to snapshot %d", snapshot.index());
-        // A new member gets the snapshot. Operators rely on that to be rid of a command that cannot be applied any
-        // more.
+        // Never offer entry 1, so that a new member always starts from the snapshot. Operators rely on this to get past
+        // an old command that can no longer be applied.
         terms.compact(1);
     }
 
-    // ---- what the loop tells
+    // ---- updates from the loop
 
-    /** Takes entries that are durable now, in place of all that were there from the first of them on. */
+    /**
+     * Adds entries that the storage writer has written. They replace any existing entries from their first index on.
+     */
     public void append(List<Entry> entries) {
         if (entries.isEmpty()) {
             return;
@@ -153,21 +164,26 @@ public final class StoredLog implements Storage {
             newBytes += size(entry);
             terms.append(entry.index(), entry.term());
         }
-        // An eighth at a time, since forgetting copies what is kept.
+        // Evict only when the cache is an eighth over its limit, because each eviction copies the remaining entries.
         if (tailBytes > settings.logCacheBytes + settings.logCacheBytes / 8
                 || tailLength() > MAX_CACHED_ENTRIES + MAX_CACHED_ENTRIES / 8) {
             evictOldest(settings.logCacheBytes, tail.lastIndex());
         }
     }
 
-    /** Whether so much was appended that {@link #evictUsed} is worth its cost. */
+    /**
+     * Tells whether enough entries were appended since the last {@link #evictUsed} to make another call worth its cost.
+     */
     public boolean mayHoldUsedEntries() {
         return settings.usedLogCacheBytes < settings.logCacheBytes
                 && tailBytes > settings.usedLogCacheBytes
                 && newBytes > settings.usedLogCacheBytes / 2;
     }
 
-    /** Drops most entries up to an index from memory, before the collector copies them. Nobody waits for these. */
+    /**
+     * Shrinks the cache by evicting entries up to {@code index}, which neither a follower nor the state machine still
+     * needs. Evicting them early saves the garbage collector from copying them.
+     */
     public void evictUsed(long index) {
         newBytes = 0;
         evictOldest(settings.usedLogCacheBytes, index);
@@ -175,7 +191,7 @@ public final class StoredLog implements Storage {
 
     private void evictOldest(long keptBytes, long upTo) {
         long index = tail.firstIndex() - 1;
-        // At least the last one is kept: it is what followers will want next.
+        // Always keep the last entry, because followers are likely to need it next.
         while ((tailBytes > keptBytes || tail.lastIndex() - index > MAX_CACHED_ENTRIES)
                 && index < Math.min(upTo, tail.lastIndex() - 1)) {
             index++;
@@ -192,7 +208,7 @@ public final class StoredLog implements Storage {
         return (long) entry.encodedSize() + ENTRY_OVERHEAD_BYTES;
     }
 
-    /** Replaces everything by a leader's snapshot. */
+    /** Replaces the whole log with a snapshot from the leader. */
     public void restore(SnapshotMetadata newSnapshot) {
         Check.that(newSnapshot.index() > snapshot.index(), "snapshot %d is not news", newSnapshot.index());
         snapshot = newSnapshot;
@@ -202,7 +218,10 @@ public final class StoredLog implements Storage {
         fetched.clear();
     }
 
-    /** Notes a snapshot of this node, unless a newer one is there. Returns whether it is the newest. */
+    /**
+     * Records a snapshot that this node took, and returns true. Returns false instead if the log already has one that
+     * is at least as new.
+     */
     public boolean advanceSnapshot(SnapshotMetadata newSnapshot) {
         if (newSnapshot.index() <= snapshot.index()) {
             return false;
@@ -212,9 +231,9 @@ public final class StoredLog implements Storage {
     }
 
     /**
-     * Forgets entries up to an index or before: what is being fetched stays.
+     * Removes the entries up to {@code index} from the log, but keeps any that are being read from disk.
      *
-     * @return up to where they are forgotten
+     * @return the index up to which entries are now removed
      */
     public long compact(long index) {
         long upTo = index;
@@ -234,9 +253,12 @@ public final class StoredLog implements Storage {
         return upTo;
     }
 
-    // ---- fetching
+    // ---- reading entries from disk
 
-    /** The reader has entries. What they were for is to be told to the core. */
+    /**
+     * Stores the result of a finished disk read, and returns the fetch request that the Raft core must now be told to
+     * retry.
+     */
     public EntryFetch onFetched(FetchWork work) {
         fetching.remove(work.fetch.to());
         if (!work.entries.isEmpty()) {
@@ -251,7 +273,7 @@ public final class StoredLog implements Storage {
         return work.fetch;
     }
 
-    /** The node does not lead any more: nobody is sent anything. */
+    /** Discards the entries that were read from disk for followers, because this node no longer leads. */
     public void dropFetchedForFollowers() {
         Iterator<Long> receivers = fetched.keySet().iterator();
         while (receivers.hasNext()) {
@@ -291,7 +313,10 @@ public final class StoredLog implements Storage {
         return null;
     }
 
-    /** Whether what was read is still the log: the log that has its last entry has all of it. */
+    /**
+     * Tells whether entries that were read from disk are still in the log. By Raft's log matching property, it is
+     * enough to check the last one.
+     */
     private boolean isCurrent(FetchWork ready) {
         long last = ready.low + ready.entries.size() - 1;
         return last <= lastIndex()
@@ -315,14 +340,17 @@ public final class StoredLog implements Storage {
         return all.subList(from, to);
     }
 
-    // ---- what the core asks
+    // ---- queries from the Raft core
 
     @Override
     public InitialState initialState() {
         return new InitialState(recoveredState, snapshot.confState());
     }
 
-    /** {@inheritDoc} Waits for the disk where the entries are not in memory; the core does so before elections only. */
+    /**
+     * {@inheritDoc} This blocks on the disk if the entries are not cached. The Raft core calls it only before an
+     * election.
+     */
     @Override
     public List<Entry> entries(long low, long high, long maxSize) throws CompactedException, UnavailableException {
         if (low < firstIndex()) {

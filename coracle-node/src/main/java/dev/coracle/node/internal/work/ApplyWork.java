@@ -8,22 +8,25 @@ import dev.coracle.raft.SnapshotMetadata;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What the loop asks of the applier, and gets back when it is done. */
+/** A work item that the loop sends to the applier, and gets back when it is done. */
 public sealed interface ApplyWork {
     /**
-     * A configuration change that is committed.
+     * The outcome of a committed configuration change.
      *
-     * @param change the change, or null if it was refused, on every node alike
-     * @param configuration what holds since, or still
+     * @param change the change, or null if it was refused as invalid
+     * @param configuration the resulting configuration; unused if the change was refused
      */
     record Change(@Nullable ConfChangeV2 change, ConfState configuration) {}
 
-    /** Committed entries. */
+    /** A batch of committed entries to apply. */
     final class Entries implements ApplyWork {
         public final Message.StorageApply message;
-        /** For each entry the request that waits for it; null if none of them has one. */
+        /**
+         * The request that waits for each entry, or null at that position if none does. The array itself is null if no
+         * entry has a request.
+         */
         public final Request.@Nullable Replicated<?> @Nullable [] requests;
-        /** One for each configuration change among the entries, in order. */
+        /** The outcomes of the configuration changes among the entries, in log order. */
         public final List<Change> changes;
 
         public Entries(
@@ -36,13 +39,16 @@ public sealed interface ApplyWork {
         }
     }
 
-    /** Reads whose index is reached once everything before them in the queue is done. */
+    /** Reads to serve. The entries that they must see are earlier in the applier's queue. */
     record Reads(List<Request.Read> reads) implements ApplyWork {}
 
-    /** The state is to be replaced by a durable snapshot's. */
+    /** Tells the applier to restore the state machine from a durable snapshot. */
     record Restore(SnapshotMetadata snapshot) implements ApplyWork {}
 
-    /** The state is to be pinned for a snapshot; comes back with it. */
+    /**
+     * Tells the applier to pin the current state for a snapshot. The applier sets {@code pinned} before it returns the
+     * item.
+     */
     final class Pin implements ApplyWork {
         @Nullable
         public PinnedState pinned;

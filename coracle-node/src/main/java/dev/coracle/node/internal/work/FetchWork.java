@@ -4,17 +4,22 @@ import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryFetch;
 import java.util.List;
 
-/** Entries that the loop wants from the disk, and, when the reader has them, the entries. */
+/**
+ * A request from the loop to the entry reader for the log entries in [low, high). The reader returns it with the
+ * entries.
+ */
 public final class FetchWork {
     public final EntryFetch fetch;
     public final long low;
     public final long high;
     public final long maxSize;
 
-    /** Whether a snapshot can replace the entries, so that the node goes on if they cannot be read. */
+    /**
+     * Whether a snapshot can be sent instead of these entries, so that a failure to read them does not stop the node.
+     */
     public final boolean optional;
 
-    /** Set by the reader before it hands the work back. */
+    /** The entries that were read. The entry reader sets them before it returns this request. */
     public List<Entry> entries = List.of();
 
     public FetchWork(EntryFetch fetch, long low, long high, long maxSize, boolean optional) {
@@ -25,7 +30,7 @@ public final class FetchWork {
         this.maxSize = maxSize;
     }
 
-    /** Whether an index is among what came back. */
+    /** Tells whether the entry at {@code index} is among those that were read. */
     public boolean has(long index) {
         return index >= low && index < low + entries.size();
     }

@@ -4,7 +4,10 @@ import dev.coracle.node.StateMachine;
 import dev.coracle.raft.SnapshotMetadata;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** A pinned state on its way from the applier to the snapshot writer. Whoever {@link #claim}s it closes it. */
+/**
+ * A state that the applier has pinned for the snapshot writer. The thread that succeeds in {@link #claim} must close
+ * it.
+ */
 public final class PinnedState {
     public final SnapshotMetadata metadata;
     public final StateMachine.PinnedSnapshot state;
@@ -15,12 +18,15 @@ public final class PinnedState {
         this.state = state;
     }
 
-    /** Tells, once, that the caller is the one to close it. */
+    /** Returns true to the first caller only, who must then close the pinned state. */
     public boolean claim() {
         return claimed.compareAndSet(false, true);
     }
 
-    /** Closes it unless somebody else does; for a node that stops on the way. */
+    /**
+     * Closes the pinned state unless another thread has claimed it. Used when the node stops before the snapshot is
+     * written.
+     */
     public void drop() {
         if (claim()) {
             state.close();

@@ -5,45 +5,45 @@ import dev.coracle.raft.SnapshotMetadata;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What the loop asks of the snapshot writer. */
+/** A work item that the loop sends to the snapshot writer. */
 public sealed interface SnapshotWork {
-    /** Write a pinned state. */
+    /** Tells the snapshot writer to store a pinned state as a snapshot. */
     record Write(PinnedState pinned) implements SnapshotWork {}
 
-    /** Read a recorded snapshot to its end. */
+    /** Tells the snapshot writer to check that a stored snapshot can be read to its end. */
     record Verify(SnapshotMetadata snapshot) implements SnapshotWork {}
 
     /**
-     * Delete snapshots.
+     * Tells the snapshot writer to delete snapshots.
      *
-     * @param unrecorded are deleted
-     * @param newest if not null, what is older than the snapshots that are kept up to this one is deleted
-     * @param wanted if not null, the result tells whether this one is there
+     * @param unrecorded the snapshots to delete because the log does not record them
+     * @param newest the snapshot up to which old snapshots are purged, or null for no purge
+     * @param wanted a snapshot whose presence the result reports, or null
      */
     record Clean(
             List<EntryId> unrecorded,
             @Nullable EntryId newest,
             @Nullable EntryId wanted) implements SnapshotWork {}
 
-    /** What comes back to the loop. */
+    /** A result that the snapshot writer sends back to the loop. */
     sealed interface Result {}
 
-    /** The end of a cleaning, and whether it has found the wanted snapshot. */
+    /** The result of a {@link Clean}, which tells whether its {@code wanted} snapshot is in the store. */
     record Cleaned(boolean found) implements Result {}
 
-    /** The end of writing or verifying a snapshot. */
+    /** The result of writing or verifying a snapshot. */
     sealed interface Outcome extends Result {
         SnapshotMetadata snapshot();
     }
 
-    /** Whether a recorded snapshot could be read. */
+    /** The result of a {@link Verify}, which tells whether the snapshot could be read. */
     record Verified(SnapshotMetadata snapshot, boolean readable) implements Outcome {}
 
     /**
-     * How writing ended.
+     * The result of a {@link Write}.
      *
-     * @param bytes what its data and its copied files took
-     * @param failure why there is no snapshot, or null if it is durable
+     * @param bytes the size of the snapshot's data and copied files
+     * @param failure why the snapshot could not be written, or null if it is durable
      */
     record Written(
             SnapshotMetadata snapshot, long bytes, @Nullable String failure) implements Outcome {}

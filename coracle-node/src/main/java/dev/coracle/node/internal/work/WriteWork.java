@@ -4,18 +4,18 @@ import dev.coracle.raft.HardState;
 import dev.coracle.raft.Message;
 import dev.coracle.raft.SnapshotMetadata;
 
-/** What the loop asks of the storage writer, and gets back when it is durable. */
+/** A write that the loop sends to the storage writer, and gets back when it is done. */
 public sealed interface WriteWork {
-    /** The core's write; durable before its responses leave. */
+    /** A write requested by the Raft core. Its responses are sent only after it is durable. */
     record Append(Message.StorageAppend message) implements WriteWork {}
 
     /**
-     * The record of a snapshot that this node took, and whose file is durable.
+     * The log record of a snapshot that this node took, whose data is already durable.
      *
-     * @param state is written before, unless empty: the log must not know a snapshot of what is not committed by it
+     * @param state a hard state to write first, unless it is empty, so that the stored commit index covers the snapshot
      */
     record Record(SnapshotMetadata snapshot, HardState state) implements WriteWork {}
 
-    /** A commit index that is more than a head start for restarts: a configuration change below it goes into force. */
+    /** A commit index that must be synced, because a configuration change that it covers is waiting to take effect. */
     record Commit(HardState state) implements WriteWork {}
 }

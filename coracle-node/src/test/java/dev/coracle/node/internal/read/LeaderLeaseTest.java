@@ -70,10 +70,10 @@ class LeaderLeaseTest {
     }
 
     @Test
-    void anInterruptedLeaseResumesWithTheNextRound() {
+    void aSuspendedLeaseResumesWithTheNextRound() {
         LeaderLease lease = lease(true);
         lease.confirmed(3, now);
-        lease.interrupt();
+        lease.suspend();
         assertThat(lease.holds(3)).isFalse();
         lease.confirmed(3, now);
         assertThat(lease.holds(3)).isTrue();

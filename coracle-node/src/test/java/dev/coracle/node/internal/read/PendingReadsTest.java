@@ -26,7 +26,7 @@ class PendingReadsTest {
         assertThat(reads.hasRequestAsOldAs(1)).isFalse();
     }
 
-    /** It may tell an index from before the crash, and so miss what was acknowledged since. */
+    /** Such an answer may carry an index from before the crash, and miss writes that were acknowledged since. */
     @Test
     void anAnswerToARequestFromBeforeARestartIsIgnored() {
         Bytes before = run(1).ask(List.of(), 1, 0, 0, false);

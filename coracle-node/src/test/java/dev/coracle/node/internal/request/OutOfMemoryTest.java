@@ -11,7 +11,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** What has no memory for a while happens later, and the node ends at once. */
+/** A node stops at once when it runs out of memory, and retries the callbacks that could not run. */
 class OutOfMemoryTest {
     private static final int WITHOUT_MEMORY = 3;
 

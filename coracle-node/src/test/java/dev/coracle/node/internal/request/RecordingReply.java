@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Collects how requests end. */
+/** Records the results and failures of requests. */
 public final class RecordingReply implements Reply<@Nullable Object> {
     final List<@Nullable Object> results = new ArrayList<>();
     final List<Failure> failures = new ArrayList<>();

@@ -21,7 +21,7 @@ import org.jctools.queues.atomic.SpscAtomicArrayQueue;
 import org.junit.jupiter.api.Test;
 
 class StorageWriterTest {
-    /** Writes down what is asked of it. */
+    /** A log store that records the calls made to it. */
     private static final class NotingLog implements LogStore {
         private final List<String> calls = new ArrayList<>();
         private long room = Long.MAX_VALUE;
