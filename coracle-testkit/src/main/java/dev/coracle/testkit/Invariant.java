@@ -87,7 +87,10 @@ public enum Invariant {
      * states.
      */
     EQUAL_STATES_VERIFY,
-    /** No member has to apply an entry that needs a newer version of the application than the member runs. */
+    /**
+     * No member has to apply an entry that needs a newer version of the application than the member runs. All members
+     * require the same level of Coracle at an entry, and that level is high enough for the entry's command.
+     */
     VERSIONS_SUFFICE,
     /**
      * A lock of a store has at most one valid hold, unless a clock jumps, the hold's key is deleted, or the cluster is

@@ -79,7 +79,7 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
         this.ledger = ledger;
         this.releases = releases;
         this.random = random;
-        this.commands = Numbered.codec(workload.commands());
+        this.commands = releases.leveled(Numbered.codec(workload.commands()));
         this.results = Numbered.codec(workload.results());
         this.refusesDuplicates = random.nextInt(3) == 0;
     }
@@ -165,7 +165,7 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
             Host host, StateMachine<Numbered<C>, Numbered<R>> machine) {
         return Raft.builder(
                         machine,
-                        Codec.of(commands::encode, bytes -> decode(host, bytes)),
+                        releases.leveled(Codec.of(commands::encode, bytes -> decode(host, bytes))),
                         Codec.of(this::encode, results::decode))
                 .applicationVersion(releases.install(host))
                 .commandVersion(releases::neededBy)
@@ -243,7 +243,7 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
             if (throwsInApply(request)) {
                 throw new SkipSettings.BadCommandException(request.number(), entry.index());
             }
-            releases.onApplied(host, request);
+            releases.onApplied(host, request, entry);
             C command = request.value();
             R result = command == null ? null : applied.apply(command, entry);
             ledger.onApplied(request.number(), entry.index());

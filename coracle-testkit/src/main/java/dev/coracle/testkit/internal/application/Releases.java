@@ -1,5 +1,7 @@
 package dev.coracle.testkit.internal.application;
 
+import dev.coracle.Codec;
+import dev.coracle.EntryInfo;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.internal.base.Numbered;
 import dev.coracle.testkit.internal.base.ViolationSink;
@@ -15,6 +17,9 @@ public final class Releases {
     /** One in this many client commands needs the newest version, even if some members do not run it yet. */
     private static final int EARLY_COMMANDS = 16;
 
+    /** The level of Coracle that a version's commands may need. A cluster stores it in other forms than lower levels. */
+    private static final int LEVEL = 5;
+
     private final ViolationSink violations;
     private final Map<Host, Integer> running = new HashMap<>();
     private final Map<Integer, Integer> needs = new HashMap<>();
@@ -27,6 +32,14 @@ public final class Releases {
      */
     private int used;
 
+    /** The first version whose commands also need {@link #LEVEL}. It is set before any command needs that version. */
+    private int firstWithLevel = Integer.MAX_VALUE;
+
+    /** The required level that the first member saw when it applied a request at an index. */
+    private final Map<Place, Integer> requiredLevels = new HashMap<>();
+
+    private record Place(int request, long index) {}
+
     private boolean newCommands;
     private boolean previousVersion;
 
@@ -35,11 +48,16 @@ public final class Releases {
     }
 
     /**
-     * Publishes the next version, unless no command has used the newest one yet. {@code firstUse} runs inside
-     * {@code apply}, when the first command of that version is applied.
+     * Publishes the next version, unless no command has used the newest one yet.
+     *
+     * @param withLevel whether its commands, and those of later versions, also need a level of Coracle
+     * @param firstUse runs inside {@code apply}, when the first command of that version is applied
      */
-    public void publish(Runnable firstUse) {
+    public void publish(boolean withLevel, Runnable firstUse) {
         atFirstUse = firstUse;
+        if (withLevel && newest == used) {
+            firstWithLevel = Math.min(firstWithLevel, used + 1);
+        }
         newest = used + 1;
     }
 
@@ -77,8 +95,40 @@ public final class Releases {
         return needs.getOrDefault(command.number(), 0);
     }
 
-    /** Records that a host applies a command, and checks that the host's version is high enough for that command. */
-    void onApplied(Host host, Numbered<?> command) {
+    private int levelNeededBy(Numbered<?> command) {
+        return neededBy(command) >= firstWithLevel ? LEVEL : 0;
+    }
+
+    /** Wraps a codec so that members and clients learn the level of each command from it. */
+    <C> Codec<Numbered<C>> leveled(Codec<Numbered<C>> codec) {
+        return new Codec.Leveled<>() {
+            @Override
+            public int levelOf(Numbered<C> command) {
+                return levelNeededBy(command);
+            }
+
+            @Override
+            public byte[] encode(Numbered<C> command) {
+                return codec.encode(command);
+            }
+
+            @Override
+            public Numbered<C> decode(byte[] bytes) {
+                return codec.decode(bytes);
+            }
+        };
+    }
+
+    /** Records that a host applies a command, and checks the host's version and the level that the cluster requires. */
+    void onApplied(Host host, Numbered<?> command, EntryInfo entry) {
+        int level = entry.requiredLevel();
+        int firstSeen = requiredLevels.computeIfAbsent(new Place(command.number(), entry.index()), place -> level);
+        if (level != firstSeen || level < levelNeededBy(command)) {
+            violations.report(
+                    Invariant.VERSIONS_SUFFICE,
+                    host.address() + " requires level " + level + " at " + entry + ", whose command needs level "
+                            + levelNeededBy(command) + "; the first member to apply it required " + firstSeen);
+        }
         int needed = neededBy(command);
         if (needed > used) {
             used = needed;

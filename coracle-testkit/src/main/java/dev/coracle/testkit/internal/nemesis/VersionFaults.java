@@ -40,7 +40,7 @@ final class VersionFaults {
 
     /**
      * Publishes a new version, and upgrades each host at a random time. A member with the previous version is started
-     * after the first new command, and often also before it.
+     * after the first new command, and often also before it. About half of the versions also need a new level of Coracle.
      */
     void inject(int victim, SplittableRandom random) {
         Runnable comeBack = () -> {
@@ -50,7 +50,7 @@ final class VersionFaults {
                 rollBack(victim, random);
             }
         };
-        releases.publish(() -> within(Timing.TICK.toNanos(), random, comeBack));
+        releases.publish(victim % 2 == 0, () -> within(Timing.TICK.toNanos(), random, comeBack));
         for (int i = 0; i < processes.hosts(); i++) {
             int host = i;
             within(ROLLOUT_NANOS, random, () -> {
