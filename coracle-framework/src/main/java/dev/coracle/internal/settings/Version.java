@@ -51,7 +51,7 @@ public record Version(int level, boolean onDisk, int application) {
         return codec instanceof Codec.Leveled<C> leveled ? needed.max(needed(leveled.levelOf(command), 0)) : needed;
     }
 
-    public static Version needed(int level, int application) {
+    private static Version needed(int level, int application) {
         if (level < 0 || application < 0) {
             throw new IllegalArgumentException((level < 0 ? "commandLevel: " + level : "commandVersion: " + application)
                     + " must not be negative; return 0 for a command that every member can apply");
