@@ -19,7 +19,8 @@ class UnknownFieldsTest extends Served {
         assertThat(client.call(RawClient.RANGE, 1, "newer/", 2, "newer0", 99, 1).number(4))
                 .isEqualTo(2);
 
-        Op.Txn parsed = KvRequest.parseTxn(Fields.of(2, operation, 99, 1).bytes()).txn();
+        Op.Txn parsed =
+                KvRequest.parseTxn(Fields.of(2, operation, 99, 1).bytes()).txn();
         assertThat(Wire.REQUESTS.encode(new Request.Write(parsed)))
                 .isEqualTo(Wire.REQUESTS.encode(new Request.Write(Op.all(Op.put("newer/a", "b")))));
     }

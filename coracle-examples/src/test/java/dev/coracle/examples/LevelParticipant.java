@@ -148,7 +148,9 @@ public final class LevelParticipant implements AutoCloseable {
             case "lead" -> raft.transferLeadership(raft.id()).join();
             case "snapshot" -> raft.snapshot().join();
             case "add" -> {
-                return ((Raft<Long, Long, ?>) raft).propose(Long.valueOf(arguments[0])).join();
+                return ((Raft<Long, Long, ?>) raft)
+                        .propose(Long.valueOf(arguments[0]))
+                        .join();
             }
             case "versions" -> {
                 return raft.reports().join().stream()
@@ -241,8 +243,11 @@ public final class LevelParticipant implements AutoCloseable {
             try (Hold hold = store.lock("lock").acquire()) {
                 next = rival.submit(() -> store.election("lock").campaign("next"));
                 Op.Get queue = Op.get(Span.prefix("lock/"));
-                Await.until("the rival waits", () -> store.keys().get(queue).join().count() == 2);
-                store.keys().txn(Op.when(hold.guard()).then(Op.put("guarded", ""))).join();
+                Await.until(
+                        "the rival waits", () -> store.keys().get(queue).join().count() == 2);
+                store.keys()
+                        .txn(Op.when(hold.guard()).then(Op.put("guarded", "")))
+                        .join();
             }
             next.get().close();
         } finally {
@@ -254,7 +259,8 @@ public final class LevelParticipant implements AutoCloseable {
         Span key = Span.of("key");
         long lease = keys.grant(Duration.ofHours(1)).join().id();
         keys.put(Op.put("key", "1").withLease(lease).withPrevious()).join();
-        keys.put(new Op.Put(key.key(), ByteString.EMPTY, 0, 0, true, true, false)).join();
+        keys.put(new Op.Put(key.key(), ByteString.EMPTY, 0, 0, true, true, false))
+                .join();
         for (Compare.Target target : Compare.Target.values()) {
             Compare[] conditions = Arrays.stream(Compare.Relation.values())
                     .map(relation -> new Compare(Span.prefix("k"), target, relation, 1, key.key()))

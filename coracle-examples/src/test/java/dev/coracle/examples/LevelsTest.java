@@ -29,7 +29,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(value = 240, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class LevelsTest {
     /** Adds 1 to the counter "uses", with a field 3 in the operation. */
-    private static final String NEWER_ADD = "0801" + "2217" + "1215" + "c23e12" + "0a0c636f756e7465723a75736573" + "10011801";
+    private static final String NEWER_ADD =
+            "0801" + "2217" + "1215" + "c23e12" + "0a0c636f756e7465723a75736573" + "10011801";
 
     /** A {@link LevelParticipant}, in this process or in that of the release. */
     private interface Side {

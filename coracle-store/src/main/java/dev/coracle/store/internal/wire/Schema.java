@@ -31,7 +31,12 @@ final class Schema {
      * @param constants how many constants its enum has; 0 if it is no enum
      * @param message the name of the message in it; null if it holds none
      */
-    record Field(int level, int number, int most, int constants, @Nullable String message) {
+    record Field(
+            int level,
+            int number,
+            int most,
+            int constants,
+            @Nullable String message) {
         static Field value(int number) {
             return values(number, 1);
         }

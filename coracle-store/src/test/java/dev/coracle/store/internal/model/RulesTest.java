@@ -51,7 +51,9 @@ class RulesTest {
             case 6 -> new Request.Compact(revision());
             case 7 -> new Request.SetLimits(new StoreLimits(random.nextInt(12_000), random.nextInt(12_000)));
             case 8 -> new Request.Begin(random.nextInt(20) == 0 ? 8 : 7);
-            case 9 -> new Request.Advertise(random.nextInt(3), "at " + random.nextInt(), some(() -> (long) random.nextInt(3)));
+            case 9 ->
+                new Request.Advertise(
+                        random.nextInt(3), "at " + random.nextInt(), some(() -> (long) random.nextInt(3)));
             default -> new Request.Write(txn());
         };
     }

@@ -29,8 +29,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** What each level of the store may say, and how members find everything else. */
 class LevelsTest {
-    private static final String ADVICE = "A released level never changes. Declare the news in Levels under a level that no"
-            + " release states yet, and only then add its lines to levels.txt";
+    private static final String ADVICE =
+            "A released level never changes. Declare the news in Levels under a level that no"
+                    + " release states yet, and only then add its lines to levels.txt";
 
     private static final HexFormat HEX = HexFormat.of();
 
@@ -46,11 +47,13 @@ class LevelsTest {
     @Test
     void eachLevelHasTheFieldsThatItWasReleasedWith() throws IOException {
         List<String> lines = new ArrayList<>();
-        Levels.schema().messages().forEach((name, fields) -> fields.forEach(field -> lines.add("level " + field.level()
-                + " " + name + "." + field.number()
-                + (field.most() == 1 ? "" : field.most() == Schema.ANY ? " repeated" : " up to " + field.most())
-                + (field.constants() == 0 ? "" : " of " + field.constants() + " constants")
-                + (field.message() == null ? "" : " " + field.message()))));
+        Levels.schema()
+                .messages()
+                .forEach((name, fields) -> fields.forEach(field -> lines.add("level " + field.level()
+                        + " " + name + "." + field.number()
+                        + (field.most() == 1 ? "" : field.most() == Schema.ANY ? " repeated" : " up to " + field.most())
+                        + (field.constants() == 0 ? "" : " of " + field.constants() + " constants")
+                        + (field.message() == null ? "" : " " + field.message()))));
 
         assertThat(lines).as(ADVICE).containsExactlyInAnyOrderElementsOf(pinned("level "));
         assertThat(Levels.schema().highestLevel()).isLessThanOrEqualTo(Version.LEVEL);
