@@ -6,8 +6,8 @@ import static dev.coracle.store.internal.wire.Envelope.TXN;
 import static dev.coracle.store.internal.wire.Schema.ANY;
 import static dev.coracle.store.internal.wire.Schema.Field.constant;
 import static dev.coracle.store.internal.wire.Schema.Field.nested;
+import static dev.coracle.store.internal.wire.Schema.Field.repeated;
 import static dev.coracle.store.internal.wire.Schema.Field.value;
-import static dev.coracle.store.internal.wire.Schema.Field.values;
 
 /**
  * Every kind of request, field and constant of the store, under the level of Coracle that introduced it. Members refuse what
@@ -26,20 +26,20 @@ final class Levels {
         return new Schema()
                 .level(FIRST)
                 .request(RequestCodec.WRITE, "Write", nested(TXN, 1, "TxnRequest"))
-                .request(RequestCodec.GRANT, "Grant", values(NUMBERS, 2))
+                .request(RequestCodec.GRANT, "Grant", repeated(NUMBERS, 2))
                 .request(RequestCodec.RENEW, "Renew", value(NUMBERS))
                 .request(RequestCodec.REVOKE, "Revoke", value(NUMBERS))
-                .request(RequestCodec.AGE, "Age", values(NUMBERS, ANY))
+                .request(RequestCodec.AGE, "Age", repeated(NUMBERS, ANY))
                 .request(RequestCodec.COMPACT, "Compact", value(NUMBERS))
                 .request(RequestCodec.BEGIN, "Begin", value(NUMBERS))
-                .request(RequestCodec.SET_LIMITS, "SetLimits", values(NUMBERS, 2))
-                .request(RequestCodec.ADVERTISE, "Advertise", values(NUMBERS, ANY), value(BYTES))
+                .request(RequestCodec.SET_LIMITS, "SetLimits", repeated(NUMBERS, 2))
+                .request(RequestCodec.ADVERTISE, "Advertise", repeated(NUMBERS, ANY), value(BYTES))
                 .request(RequestCodec.READ, "Read", nested(TXN, 1, "TxnRequest"))
                 .request(RequestCodec.PAGE, "Page", nested(TXN, 1, "PageRequest"))
-                .request(RequestCodec.INSPECT, "Inspect", values(NUMBERS, 2))
+                .request(RequestCodec.INSPECT, "Inspect", repeated(NUMBERS, 2))
                 .request(RequestCodec.STATUS, "Status")
-                .request(RequestCodec.AWAIT_TURN, "AwaitTurn", value(NUMBERS), values(BYTES, 3))
-                .request(RequestCodec.AWAIT_CHANGES, "AwaitChanges", values(NUMBERS, 3), values(BYTES, 2))
+                .request(RequestCodec.AWAIT_TURN, "AwaitTurn", value(NUMBERS), repeated(BYTES, 3))
+                .request(RequestCodec.AWAIT_CHANGES, "AwaitChanges", repeated(NUMBERS, 3), repeated(BYTES, 2))
                 .message("PageRequest", nested(2, 1, "RequestOp"))
                 .message("TxnRequest", nested(1, ANY, "Compare"))
                 .message("TxnRequest", nested(2, ANY, "RequestOp"), nested(3, ANY, "RequestOp"))

@@ -38,10 +38,10 @@ final class Schema {
             int constants,
             @Nullable String message) {
         static Field value(int number) {
-            return values(number, 1);
+            return repeated(number, 1);
         }
 
-        static Field values(int number, int most) {
+        static Field repeated(int number, int most) {
             return new Field(0, number, most, 0, null);
         }
 

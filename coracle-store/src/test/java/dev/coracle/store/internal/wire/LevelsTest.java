@@ -1,8 +1,8 @@
 package dev.coracle.store.internal.wire;
 
 import static dev.coracle.store.internal.wire.Schema.Field.constant;
+import static dev.coracle.store.internal.wire.Schema.Field.repeated;
 import static dev.coracle.store.internal.wire.Schema.Field.value;
-import static dev.coracle.store.internal.wire.Schema.Field.values;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -136,14 +136,14 @@ class LevelsTest {
     void aCommandNeedsTheHighestLevelOfWhatIsInIt() {
         RequestCodec codec = new RequestCodec(new Schema()
                 .level(Levels.FIRST)
-                .request(RequestCodec.AGE, "Age", values(Envelope.NUMBERS, 3))
+                .request(RequestCodec.AGE, "Age", repeated(Envelope.NUMBERS, 3))
                 .request(RequestCodec.WRITE, "Write", Schema.Field.nested(Envelope.TXN, 1, "Txn"))
                 .message("Txn", Schema.Field.nested(2, Schema.ANY, "Op"))
                 .message("Op", Schema.Field.nested(1, 1, "Get"), Schema.Field.nested(2, 1, "Put"))
                 .message("Get", value(1), constant(6, 4))
                 .message("Put", value(1), value(2))
                 .level(5)
-                .message("Age", values(Envelope.NUMBERS, 6))
+                .message("Age", repeated(Envelope.NUMBERS, 6))
                 .message("Put", value(1000))
                 .level(6)
                 .request(RequestCodec.RENEW, "Renew", value(Envelope.NUMBERS))
