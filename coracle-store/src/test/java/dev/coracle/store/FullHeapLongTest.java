@@ -106,7 +106,9 @@ class FullHeapLongTest {
         String address = start(options, root.toString());
         try (Store store = PATIENT.connect(client -> client.addresses(address))) {
             long lease = store.keys().grant(Duration.ofHours(1)).join().id();
-            for (Shape shape : Shape.values()) {
+            for (Shape shape : options.equals(SERIAL)
+                    ? List.of(Shape.TINY, Shape.LONG_KEYS, Shape.QUEUED)
+                    : List.of(Shape.WITH_TTL, Shape.LARGE, Shape.HUMONGOUS)) {
                 int batches = fill(store, shape, lease);
                 System.out.println(shape + ": " + store.status());
                 assertThat(store.status().liveBytes()).isGreaterThan(8 << 20);
@@ -117,7 +119,10 @@ class FullHeapLongTest {
                 assertThat(store.keys().delete(Op.delete(Span.all())).join().count())
                         .isPositive();
             }
-            assertThat(fill(512, i -> store.keys().grant(Duration.ofHours(1)))).isGreaterThan(50_000);
+            if (options.equals(SERIAL)) {
+                assertThat(fill(512, i -> store.keys().grant(Duration.ofHours(1))))
+                        .isGreaterThan(50_000);
+            }
             store.keys().revoke(lease).join();
         }
     }

@@ -28,6 +28,9 @@ final class GrowthGate {
     private final EarlierStates earlier;
     private volatile BooleanSupplier leads = () -> false;
 
+    /** False while a member that has just started applies its log, and so sees a smaller store than there is. */
+    private volatile boolean caughtUp;
+
     /** Those of the members that have stated their heaps. */
     private volatile List<HeapBudget> budgets = List.of();
 
@@ -48,6 +51,14 @@ final class GrowthGate {
 
     void open(BooleanSupplier isLeader) {
         leads = isLeader;
+    }
+
+    boolean hasCaughtUp() {
+        return caughtUp;
+    }
+
+    void onCaughtUp() {
+        caughtUp = true;
     }
 
     synchronized void setBudgets(List<HeapBudget> known, boolean allAsked) {
@@ -73,6 +84,9 @@ final class GrowthGate {
         HeapBudget tightest = cost == 0 ? null : tightest(state);
         if (tightest == null) {
             return;
+        }
+        if (!caughtUp) {
+            throw new CommandRefusedException(Cluster.STARTING);
         }
         boolean full = tightest.freeBytes(state) <= 0;
         if (full && grows(request, state)) {

@@ -46,6 +46,7 @@ final class HeapKeeper {
     private long admittedWhenAsked;
     private long nextWarningNanos;
     private long warnedLimit;
+    private CompletableFuture<?> catchingUp = CompletableFuture.completedFuture(true);
     private CompletableFuture<?> duty = CompletableFuture.completedFuture(true);
 
     HeapKeeper(Raft<Request, Reply, ?> raft, StoreMachine machine, Heap own, long nowNanos) {
@@ -77,6 +78,9 @@ final class HeapKeeper {
             long number = round++;
             var unused = raft.reports().thenAccept(reports -> heaps.note(number, reports));
         }
+        if (!gate.hasCaughtUp() && catchingUp.isDone() && raft.leader().isPresent()) {
+            catchingUp = raft.read(unused -> true).thenRun(gate::onCaughtUp);
+        }
         if (!raft.isLeader()) {
             gate.settle(admitted);
         } else if (duty.isDone() && machine.isReady()) {
@@ -104,7 +108,7 @@ final class HeapKeeper {
     private void warn(long nowNanos) {
         Fullness fullness = machine.fullness();
         HeapBudget tightest = fullness.tightest();
-        if (tightest == null || !machine.isReady()) {
+        if (tightest == null || !gate.hasCaughtUp()) {
             return;
         }
         if (fullness.isHeapFull() && nowNanos - nextWarningNanos >= 0) {

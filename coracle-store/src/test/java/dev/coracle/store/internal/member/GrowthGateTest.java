@@ -33,6 +33,7 @@ class GrowthGateTest {
 
     GrowthGateTest() {
         gate.open(() -> leads);
+        gate.onCaughtUp();
         gate.setBudgets(List.of(budget(1, 1024, false), SMALL), true);
         apply(new Request.Grant(LEASE, 60_000));
     }
@@ -109,6 +110,16 @@ class GrowthGateTest {
         leads = false;
         assertThat(isHeldBack(write(put(-1, 0)))).isFalse();
         assertThat(machine.capacity().growthRefused()).isTrue();
+    }
+
+    @Test
+    void aLeaderThatStillAppliesItsLogTakesNoGrowth() {
+        GrowthGate starting = new StoreMachine(() -> 0).gate();
+        starting.open(() -> true);
+        starting.setBudgets(List.of(SMALL), true);
+        starting.admit(new Request.Renew(LEASE), State.empty());
+        assertThatThrownBy(() -> starting.admit(write(put(0, 0)), State.empty()))
+                .hasMessage(Cluster.STARTING);
     }
 
     @Test
