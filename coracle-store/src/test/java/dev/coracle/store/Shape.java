@@ -38,7 +38,8 @@ public enum Shape {
 
     /** The transaction of a number, with as many new keys as fill a store quickly. */
     public Op.Txn batch(int number, long lease) {
-        return Op.all(
-                IntStream.range(0, batch).mapToObj(i -> put(number * batch + i, lease)).toArray(Op[]::new));
+        return Op.all(IntStream.range(0, batch)
+                .mapToObj(i -> put(number * batch + i, lease))
+                .toArray(Op[]::new));
     }
 }

@@ -98,7 +98,15 @@ public final class LocalStatus {
                 .findFirst()
                 .orElseGet(() -> Member.voter(node.id(), directory.member().address()));
         return StatusCall.of(
-                self, status, version, stated, leaderFor(), directory.usableBytes(), transfers.transfers(), heap, sessionBytes.getAsLong());
+                self,
+                status,
+                version,
+                stated,
+                leaderFor(),
+                directory.usableBytes(),
+                transfers.transfers(),
+                heap,
+                sessionBytes.getAsLong());
     }
 
     /** The time since this member learned of the current leader. */

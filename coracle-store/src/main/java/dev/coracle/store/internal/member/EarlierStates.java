@@ -26,7 +26,7 @@ final class EarlierStates {
     StateMachine.PinnedState pin(State state) {
         pinned = state;
         return new StateMachine.PinnedState() {
-            /** Released at the end, whoever still refers to this object. */
+            // Released at the end, whoever still refers to this object.
             private volatile @Nullable State open = state;
 
             @Override

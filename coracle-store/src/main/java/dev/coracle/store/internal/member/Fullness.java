@@ -61,6 +61,7 @@ record Fullness(State state, @Nullable HeapBudget tightest, boolean limitRefused
 
     static String ofLimit(HeapBudget budget, long limit) {
         return "the store's limit of " + HeapBudget.sizeOf(limit) + " is too large for a heap, so growth is refused"
-                + " earlier: " + budget.describe() + "; restart that member with a larger heap (-Xmx), or lower the limit";
+                + " earlier: " + budget.describe()
+                + "; restart that member with a larger heap (-Xmx), or lower the limit";
     }
 }

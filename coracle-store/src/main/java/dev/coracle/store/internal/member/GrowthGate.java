@@ -96,7 +96,9 @@ final class GrowthGate {
         long earlierBytes =
                 tightest.alone() ? Math.max(0, earlier.bytesBeside(state) - 2 * tightest.leastHistoryBytes()) : 0;
         synchronized (this) {
-            if ((full && pending > 0 && mayTrade(request)) || admitted >= unaskedLimit || !hasRoom(cost, pending + earlierBytes, state)) {
+            if ((full && pending > 0 && mayTrade(request))
+                    || admitted >= unaskedLimit
+                    || !hasRoom(cost, pending + earlierBytes, state)) {
                 heldBack = true;
                 throw new CommandRefusedException(Cluster.STARTING);
             }

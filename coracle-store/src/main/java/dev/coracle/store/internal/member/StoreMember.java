@@ -42,7 +42,8 @@ public final class StoreMember implements Cluster {
         ticker = world.threads().worker("coracle-store-leases");
         questions = new Questions(
                 machine.waiters(), machine.leases(), machine.feed().queues(), world.threads(), world.clock());
-        heaps = new HeapKeeper(raft, machine, world.threads().heap(), world.clock().nanoTime());
+        heaps = new HeapKeeper(
+                raft, machine, world.threads().heap(), world.clock().nanoTime());
         machine.open(raft.clusterId(), questions);
         ticker.execute(this::tick);
         ticker.repeat(this::tick, TICK_NANOS);

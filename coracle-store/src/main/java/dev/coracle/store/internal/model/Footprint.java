@@ -68,7 +68,10 @@ public record Footprint(long narrow, long wide, long padding) {
 
     /** A key with its value and its node, and one more node in its lease. */
     public static Footprint ofEntry(int keyBytes, int valueBytes, boolean leased) {
-        return NODE.times(leased ? 2 : 1).plus(KEY_VALUE).plus(ofBytes(keyBytes)).plus(ofBytes(valueBytes));
+        return NODE.times(leased ? 2 : 1)
+                .plus(KEY_VALUE)
+                .plus(ofBytes(keyBytes))
+                .plus(ofBytes(valueBytes));
     }
 
     /**
@@ -78,7 +81,8 @@ public record Footprint(long narrow, long wide, long padding) {
      * @param keysBefore the size of that tree
      */
     static Footprint ofRevision(List<Event> events, int keysBefore) {
-        // The trees are balanced by height, which is about a fifth above the least. Several paths share their upper nodes.
+        // The trees are balanced by height, which is about a fifth above the least. Several paths share their upper
+        // nodes.
         long height = bits(keysBefore) * 6L / 5;
         long nodes = Math.min(keysBefore, events.size() * Math.max(2, height - bits(events.size()) + 2));
         Footprint sum = REVISION.plus(NODE.times(nodes));

@@ -93,7 +93,8 @@ class FootprintTest {
             print(shape + " restored");
             compact();
             for (int i = 0; i < keys / 4; i++) {
-                apply(new Request.Write(Op.all(Op.delete(Span.of(shape.put(i, LEASE).key())))));
+                apply(new Request.Write(
+                        Op.all(Op.delete(Span.of(shape.put(i, LEASE).key())))));
             }
             print(shape + " deleted one by one");
             apply(new Request.Write(Op.all(Op.delete(Span.all()))));

@@ -182,7 +182,8 @@ class GrowthGateTest {
     void aMemberThatIsAloneHoldsMoreButWaitsForEarlierStatesToGo() {
         gate.setBudgets(List.of(budget(1, 96, true)), true);
         fill();
-        assertThat(machine.state().liveBytes()).isGreaterThan(budget(1, 96, false).limitBytes());
+        assertThat(machine.state().liveBytes())
+                .isGreaterThan(budget(1, 96, false).limitBytes());
         var pinned = machine.snapshot();
         run(write(Op.delete(Span.all())));
         assertThatThrownBy(this::fill).hasMessage(Cluster.STARTING);
