@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.apache.curator.framework.CuratorFramework;
 
 /** Three durable servers of a {@link Service}, each in a process of its own, and their clients in this process. */
@@ -46,6 +47,16 @@ final class Servers implements AutoCloseable {
         CuratorFramework client = ZooKeepers.connect(site);
         disconnections.add(client::close);
         return client;
+    }
+
+    /** The processor time that the servers and this process have used. */
+    long processorNanos() {
+        return Stream.concat(
+                        Stream.of(ProcessHandle.current()),
+                        processes.stream().map(server -> server.process().toHandle()))
+                .flatMap(process -> process.info().totalCpuDuration().stream())
+                .mapToLong(Duration::toNanos)
+                .sum();
     }
 
     /** The most that a server has on its heap after a collection. */

@@ -14,6 +14,8 @@ import java.util.function.Supplier;
 /** The measurements of the store. Each starts servers of its own, and gives a table. */
 final class StoreRace {
     private static final int FEW_KEYS = Population.MOST_KEYS / 10;
+    private static final int FEW_WAITERS = 10;
+    private static final int MANY_WAITERS = 10_000;
     private static final Load MANY = Load.inFlight(64);
     private static final Load ONE = Load.inFlight(1);
     private static final List<String> OPERATIONS = List.of("put", "get", "acquire and release");
@@ -75,6 +77,41 @@ final class StoreRace {
             table.add(List.of("ratio"), List.of(text("%.2f", Spread.of(ratios))));
             return table;
         }
+    }
+
+    /** The short queue is measured last, so that code that is compiled late does not flatter the long one. */
+    MarkdownTable queue() throws IOException, InterruptedException, TrialException {
+        try (Servers servers = new Servers(trials, Service.CORACLE)) {
+            LockQueue queue = new LockQueue(servers);
+            queue.growTo(FEW_WAITERS);
+            queue.pass(warmUp);
+            MarkdownTable table = new MarkdownTable(
+                    List.of(format("waiters for one lock, on %d connections", LockQueue.CONNECTIONS)),
+                    List.of("handovers a second", "processor time of each in ms"));
+            queue.growTo(MANY_WAITERS);
+            Spread many = addHandovers(queue, MANY_WAITERS, table);
+            queue.shrinkTo(FEW_WAITERS);
+            Spread few = addHandovers(queue, FEW_WAITERS, table);
+            table.add(List.of("ratio"), List.of("", format("%.2f", many.median() / few.median())));
+            return table;
+        }
+    }
+
+    /** Adds the row of a queue of one length, and returns the processor time of a handover. */
+    private Spread addHandovers(LockQueue queue, int waiters, MarkdownTable table)
+            throws InterruptedException, TrialException {
+        queue.pass(turn);
+        double[] rates = new double[turns];
+        double[] times = new double[turns];
+        for (int i = 0; i < turns; i++) {
+            LockQueue.Turn measured = queue.pass(turn);
+            rates[i] = measured.perSecond();
+            times[i] = measured.processorMillis();
+        }
+        table.add(
+                List.of(format("%,d", waiters)),
+                List.of(text("%,.0f", Spread.of(rates)), text("%.2f", Spread.of(times))));
+        return Spread.of(times);
     }
 
     MarkdownTable scale() throws IOException, InterruptedException, ExecutionException, TrialException {

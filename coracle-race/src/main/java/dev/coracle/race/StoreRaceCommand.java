@@ -25,6 +25,7 @@ final class StoreRaceCommand implements Callable<Integer> {
     enum Part {
         PUTS,
         HANDOVERS,
+        QUEUE,
         SCALE
     }
 
@@ -33,7 +34,8 @@ final class StoreRaceCommand implements Callable<Integer> {
 
     @Parameters(
             paramLabel = "PART",
-            description = "puts: with 64 in flight. handovers: of one lock among 8, beside Curator on ZooKeeper. scale:"
+            description = "puts: with 64 in flight. handovers: of one lock among 8, beside Curator on ZooKeeper. queue:"
+                    + " the processor time of a handover with 10 and with 10,000 waiters. scale:"
                     + " the time of a request with 100,000 keys, 10,000 held locks and 1,000 watches, and with a tenth"
                     + " of each. Default: all.")
     private List<Part> parts = List.of(Part.values());
@@ -92,6 +94,7 @@ final class StoreRaceCommand implements Callable<Integer> {
                 MarkdownTable table = switch (part) {
                     case PUTS -> race.puts();
                     case HANDOVERS -> race.handovers();
+                    case QUEUE -> race.queue();
                     case SCALE -> race.scale();
                 };
                 table.print(out);
