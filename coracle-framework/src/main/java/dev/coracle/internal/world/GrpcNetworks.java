@@ -57,7 +57,10 @@ public final class GrpcNetworks implements World.Networks {
     @Override
     public Caller caller(@Nullable ChannelCredentials credentials, String clusterKind) {
         return new GrpcCaller(GrpcClient.open(
-                0, clusterKind, credentials == null ? InsecureChannelCredentials.create() : credentials, maxCalls(clusterKind)));
+                0,
+                clusterKind,
+                credentials == null ? InsecureChannelCredentials.create() : credentials,
+                maxCalls(clusterKind)));
     }
 
     private record GrpcNetwork(GrpcTransport transport) implements Network {

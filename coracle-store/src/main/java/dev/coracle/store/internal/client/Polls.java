@@ -147,7 +147,9 @@ public final class Polls {
             release(poll);
             RuntimeException problem = failure != null
                     ? RaftException.of(failure)
-                    : reply instanceof Reply.Refused refused ? new StoreException(refused.kind(), refused.text()) : null;
+                    : reply instanceof Reply.Refused refused
+                            ? new StoreException(refused.kind(), refused.text())
+                            : null;
             if (problem == null) {
                 poll.complete(reply);
             } else if (!Failures.isOverload(problem) && (failure == null || !Failures.isStarting(failure))) {

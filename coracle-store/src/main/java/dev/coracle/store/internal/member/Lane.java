@@ -93,7 +93,8 @@ final class Lane {
 
     /** The reply to a question that has met an {@link Error}, which may pass. Clients take a failed answer for final. */
     static Reply failedWith(Error error) {
-        return new Reply.Refused(StoreException.Kind.OVERLOADED, "the member could not answer: " + error + "; try again");
+        return new Reply.Refused(
+                StoreException.Kind.OVERLOADED, "the member could not answer: " + error + "; try again");
     }
 
     /** Ends the waits and the answers whose time is up. If this throws, the next call goes on. */

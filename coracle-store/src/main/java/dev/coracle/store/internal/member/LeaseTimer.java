@@ -60,7 +60,8 @@ final class LeaseTimer {
         this.clock = clock;
         originNanos = clock.nanoTime();
         for (Rank rank : Rank.values()) {
-            byDue.put(rank, new TreeSet<>(Comparator.comparingLong(Note::dueNanos).thenComparingLong(Note::id)));
+            byDue.put(
+                    rank, new TreeSet<>(Comparator.comparingLong(Note::dueNanos).thenComparingLong(Note::id)));
         }
     }
 

@@ -106,7 +106,8 @@ public final class QueueIndex {
         Order order = orders.remove(queue);
         indexedKeys -= order == null ? 0 : order.places.size();
         // Another thread may have moved the order beyond the caller's history.
-        if (order == null || !move(order, order.revision > history.newest() ? newest.get() : history, revision, queue)) {
+        if (order == null
+                || !move(order, order.revision > history.newest() ? newest.get() : history, revision, queue)) {
             order = new Order();
             for (KeyValue entry : entries) {
                 order.places.add(new Place(entry));
@@ -139,7 +140,10 @@ public final class QueueIndex {
                 }
                 ByteString key = event.entry().key();
                 if (queue.contains(key)) {
-                    replace(order, history.keysAt(order.revision).get(key), history.keysAt(target).get(key));
+                    replace(
+                            order,
+                            history.keysAt(order.revision).get(key),
+                            history.keysAt(target).get(key));
                 }
             }
         }
@@ -160,7 +164,9 @@ public final class QueueIndex {
         if (nowNanos - sweptNanos >= SWEEP_NANOS) {
             orders.values().removeIf(order -> !order.usedSinceSweep);
             orders.values().forEach(order -> order.usedSinceSweep = false);
-            indexedKeys = orders.values().stream().mapToInt(order -> order.places.size()).sum();
+            indexedKeys = orders.values().stream()
+                    .mapToInt(order -> order.places.size())
+                    .sum();
             sweptNanos = nowNanos;
         }
     }

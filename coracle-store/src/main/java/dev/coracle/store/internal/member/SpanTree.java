@@ -32,7 +32,11 @@ final class SpanTree<V> {
      *
      * @param reach the highest end in this subtree
      */
-    private record Node<V>(Item<V> item, @Nullable Node<V> left, @Nullable Node<V> right, @Nullable ByteString reach) {
+    private record Node<V>(
+            Item<V> item,
+            @Nullable Node<V> left,
+            @Nullable Node<V> right,
+            @Nullable ByteString reach) {
         static <V> Node<V> of(Item<V> item, @Nullable Node<V> left, @Nullable Node<V> right) {
             return new Node<>(item, left, right, higher(higher(item.end, left), right));
         }

@@ -38,7 +38,8 @@ class NobodyDelaysOthersTest extends DrivenMachine {
     @ParameterizedTest
     @ValueSource(ints = {10, 10_000})
     void aHandoverTakesTwoStepsAndLooksAtFewKeys(int waiters) {
-        ArrayDeque<Waiter> queue = new ArrayDeque<>(Stream.generate(this::enqueue).limit(waiters).toList());
+        ArrayDeque<Waiter> queue =
+                new ArrayDeque<>(Stream.generate(this::enqueue).limit(waiters).toList());
         long steps = threads.ran;
         long visits = machine.feed().queues().visits();
 
@@ -154,7 +155,8 @@ class NobodyDelaysOthersTest extends DrivenMachine {
 
             assertThat(answers).as("step %d", step).allMatch(CompletableFuture::isDone);
             assertRightOrPassing(answers.get(0), Reply.Turn.FIRST);
-            assertRightOrPassing(answers.get(1), changes(Span.of(holder), revision + 1).join());
+            assertRightOrPassing(
+                    answers.get(1), changes(Span.of(holder), revision + 1).join());
             write(Op.delete(Span.prefix(ByteString.copyFromUtf8("l/"))));
             if (!failed) {
                 assertThat(step).isGreaterThan(10);

@@ -4,11 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import dev.coracle.EntryInfo;
-import dev.coracle.World;
 import dev.coracle.store.Op;
 import dev.coracle.store.Span;
-import dev.coracle.store.StoreException;
 import dev.coracle.store.internal.client.Cluster;
 import dev.coracle.store.internal.model.Applying;
 import dev.coracle.store.internal.model.Reply;
@@ -19,12 +16,10 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** A member's waiting questions and its lease timer, on a clock and a worker that the test drives. */

@@ -37,7 +37,8 @@ class SortedReadTest {
             Result.Get result = reader.get(store.state.keys(), get, 0);
 
             boolean more = passing.size() > limit;
-            List<KeyValue> entries = passing.stream().limit(limit).map(sorted::get).toList();
+            List<KeyValue> entries =
+                    passing.stream().limit(limit).map(sorted::get).toList();
             assertThat(result).as("round %d", round).isEqualTo(new Result.Get(0, entries, sorted.size(), more));
             assertThat(reader.visits()).isEqualTo(sorted.size() + (more ? passing.get(limit) + 1 : sorted.size()));
         }
