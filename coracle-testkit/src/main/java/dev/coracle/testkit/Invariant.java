@@ -130,5 +130,7 @@ public enum Invariant {
      * A request whose application code hangs blocks at most one member. A request whose code throws stops no member.
      * A query that ends its member's process costs two members at most, or one if its client repeats no lost queries.
      */
-    HARM_STAYS_LOCAL
+    HARM_STAYS_LOCAL,
+    /** After a change of leader, locks are taken and handed over about as soon as other writes succeed, whatever the TTL is. */
+    LOCKS_FOLLOW_THE_LEADER
 }

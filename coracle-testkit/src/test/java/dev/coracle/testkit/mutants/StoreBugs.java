@@ -38,6 +38,18 @@ final class StoreBugs {
                     "(won, failure) -> withdrawUnlessWon()",
                     "(won, failure) -> current.set(null)"),
             bug(
+                    "a grant waits for a leader that was replaced",
+                    Invariant.LOCKS_FOLLOW_THE_LEADER,
+                    "lock/LeaseKeeper.java",
+                    "requests.once(new Request.Grant(",
+                    "requests.propose(new Request.Grant("),
+            bug(
+                    "a release waits for a leader that was replaced",
+                    Invariant.LOCKS_FOLLOW_THE_LEADER,
+                    "lock/Claim.java",
+                    "requests.once(new Request.Write(Op.all(",
+                    "requests.propose(new Request.Write(Op.all("),
+            bug(
                     "a cursor skips the revision that wakes it",
                     Invariant.WATCHES_COMPLETE,
                     "member/Waiters.java",

@@ -83,6 +83,12 @@ public final class StoreCluster {
         return Objects.requireNonNull(members.get(host));
     }
 
+    /** A second store on the member of a host, with a lease of its own. Closing it would close the member. */
+    public Store openBeside(int host, Duration ttl, Duration requestTimeout) {
+        return new DefaultStore(
+                ((DefaultStore) member(host)).cluster(), processes.process(host).world(), ttl, requestTimeout);
+    }
+
     public Store connect(SimProcess process) {
         return stores.world(process.world()).connect(client -> client.addresses(processes.addresses()));
     }

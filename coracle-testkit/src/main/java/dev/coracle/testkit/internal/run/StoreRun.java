@@ -42,7 +42,7 @@ import java.util.function.Supplier;
 /**
  * The run of a seed in which {@link Users} use a store. After the faults, all keys that dead holders or abandoned calls
  * left behind must disappear. In some runs, the cluster is then replaced once or twice by an older state while the
- * users go on.
+ * users go on. The run ends with a {@link FailoverTrial}.
  */
 public final class StoreRun implements SeedRun {
     /**
@@ -72,6 +72,8 @@ public final class StoreRun implements SeedRun {
     private final Plan plan;
     private final SplittableRandom random;
     private final Duration ttl;
+    private final Set<Fault> faults = EnumSet.noneOf(Fault.class);
+    private final StoreCluster stores;
     private final Cluster<?, ?> cluster;
     private final Processes processes;
     private final Users users;
@@ -101,7 +103,7 @@ public final class StoreRun implements SeedRun {
         // In a quarter of the runs, clocks jump and users delete the keys of each other's holds.
         boolean breaksLeases = random.nextInt(4) == 0;
         processes = new Processes(random.nextLong());
-        StoreCluster stores = new StoreCluster(
+        stores = new StoreCluster(
                 processes,
                 ttl,
                 builder -> builder.snapshotEntries(snapshotEntries)
@@ -122,7 +124,6 @@ public final class StoreRun implements SeedRun {
         steps = new RunSteps(cluster, count, random);
         operator = steps.operator();
 
-        Set<Fault> faults = EnumSet.noneOf(Fault.class);
         faults.addAll(options.faults());
         faults.removeAll(APPLICATION_FAULTS);
         beginningMillis = processes.host(0).clock().timeMillis();
@@ -155,6 +156,7 @@ public final class StoreRun implements SeedRun {
             loseCluster();
             settle();
         }
+        new FailoverTrial(stores, operator, random.split()).run(faults);
         RunSteps.requireLinearizable(new MapModel(), users.mapHistory());
         users.counterHistories().forEach(history -> RunSteps.requireLinearizable(new Counter(), history));
         Map<Fault, Integer> done = new EnumMap<>(holderFaults.done());

@@ -28,7 +28,8 @@ final class LockOperations {
     static final String ELECTION = PREFIX + "election";
     static final Span ELECTION_SPAN = Span.prefix(ELECTION + "/");
 
-    private static final List<String> LOCKS = List.of(PREFIX + "a", PREFIX + "b");
+    /** The names as they are in keys. The second is that of {@code lock("lock-b:1")}. */
+    private static final List<String> LOCKS = List.of(PREFIX + "a", PREFIX + "b%3A1");
 
     /** How long an attempt with a timeout may wait for the cluster's first answer, however short that timeout is. */
     private static final Duration FIRST_ANSWER_LIMIT = Duration.ofSeconds(2);
@@ -90,7 +91,8 @@ final class LockOperations {
                 () -> user.call(
                         "FencedLock.tryAcquire/1",
                         FIRST_ANSWER_LIMIT,
-                        () -> lockOf(user, name).tryAcquire(timeout)));
+                        () -> user.local("Store.lockAt/1", user.store.lockAt(name))
+                                .tryAcquire(timeout)));
     }
 
     private void acquireUntilInterrupted(User user, SplittableRandom random) throws InterruptedException {
@@ -117,7 +119,7 @@ final class LockOperations {
     }
 
     private void campaign(User user, SplittableRandom random) throws InterruptedException {
-        Election election = electionOf(user);
+        Election election = user.local("Store.electionAt/1", user.store.electionAt(ELECTION));
         String value = "candidate " + ++values;
         Duration timeout = anyTimeout(random);
         use(
@@ -345,7 +347,7 @@ final class LockOperations {
     }
 
     private static FencedLock lockOf(User user, String name) {
-        return user.local("Store.lock/1", user.store.lock(name));
+        return user.local("Store.lock/1", user.store.lock(name.replace("%3A", ":")));
     }
 
     static Election electionOf(User user) {

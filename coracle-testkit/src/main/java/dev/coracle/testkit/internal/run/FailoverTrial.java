@@ -1,0 +1,162 @@
+package dev.coracle.testkit.internal.run;
+
+import dev.coracle.Member;
+import dev.coracle.node.NodeView;
+import dev.coracle.store.Hold;
+import dev.coracle.store.Store;
+import dev.coracle.store.StoreLimits;
+import dev.coracle.testkit.Fault;
+import dev.coracle.testkit.Invariant;
+import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.cluster.Operator;
+import dev.coracle.testkit.internal.cluster.StoreCluster;
+import dev.coracle.testkit.internal.world.Processes;
+import dev.coracle.testkit.internal.world.SimProcess;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+
+/**
+ * Checks {@link Invariant#LOCKS_FOLLOW_THE_LEADER} in a healthy cluster, whose leader it takes away for good. Its stores have
+ * long TTLs and timeouts, so that no step can make up for a dead leader by running out of time.
+ */
+final class FailoverTrial {
+    /** How much longer than plain writes the locks may take: a client's first try, and some commits. */
+    private static final Duration SLACK = Duration.ofSeconds(3);
+
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
+    private static final List<Duration> TTLS =
+            List.of(Duration.ofSeconds(10), Duration.ofMinutes(5), Duration.ofDays(1));
+
+    private record User(String name, SimProcess process, Store store) {}
+
+    private interface Work {
+        void run(Store store) throws InterruptedException;
+    }
+
+    private final StoreCluster stores;
+    private final Processes processes;
+    private final Operator operator;
+    private final SplittableRandom random;
+    private final Duration ttl;
+
+    /** What has begun and not ended. */
+    private final List<String> pending = new ArrayList<>();
+
+    FailoverTrial(StoreCluster stores, Operator operator, SplittableRandom random) {
+        this.stores = stores;
+        this.operator = operator;
+        this.random = random;
+        processes = stores.cluster().processes();
+        ttl = TTLS.get(random.nextInt(TTLS.size()));
+    }
+
+    /** Does nothing unless the cluster can do without its leader, and one of the faults can take that away. */
+    void run(Set<Fault> allowed) {
+        List<Fault> faults = Stream.of(Fault.PAUSE, Fault.ISOLATE, Fault.KILL)
+                .filter(allowed::contains)
+                .toList();
+        NodeView view = operator.leader();
+        if (faults.isEmpty()
+                || view == null
+                || view.configuration().isJoint()
+                || view.configuration().voters().size() < 3) {
+            return;
+        }
+        int leader = stores.cluster().leader();
+        int follower = view.configuration().voters().stream()
+                .map(stores.cluster()::hostOf)
+                .filter(host -> host != leader)
+                .findFirst()
+                .orElseThrow();
+        List<User> holders = List.of(onMember(follower), connected());
+        List<User> newcomers = List.of(onMember(follower), connected());
+        List<User> all = Stream.concat(holders.stream(), newcomers.stream()).toList();
+        CompletableFuture<Boolean> failed = new CompletableFuture<>();
+        prepare(all, holders, failed);
+
+        takeAway(leader, faults.get(random.nextInt(faults.size())));
+        processes.run(Duration.ofNanos(random.nextLong(Timing.ELECTION_NANOS)));
+        failed.complete(true);
+        newcomers.forEach(user -> start(
+                user,
+                "takes a free lock",
+                store -> store.lock("first " + user.name).acquire()));
+        all.forEach(
+                user -> start(user, "writes", store -> store.counter("failover").add(1)));
+
+        await(Invariant.MAJORITY_SERVES, "writes", Timing.RECOVERY_LIMIT);
+        await(Invariant.LOCKS_FOLLOW_THE_LEADER, "", SLACK);
+    }
+
+    /** Lets all find the leader, and each holder take a lock for which the other one waits. */
+    private void prepare(List<User> all, List<User> holders, CompletableFuture<Boolean> failed) {
+        all.forEach(user -> start(user, "prepares", store -> store.setLimits(StoreLimits.DEFAULTS)));
+        await(Invariant.RECOVERY, "prepares", Timing.RECOVERY_LIMIT);
+        for (int i = 0; i < 2; i++) {
+            User holder = holders.get(i);
+            String name = "handed over " + i;
+            List<Hold> held = new ArrayList<>();
+            start(holder, "prepares", store -> held.add(store.lock(name).acquire()));
+            await(Invariant.RECOVERY, "prepares", Timing.RECOVERY_LIMIT);
+            start(
+                    holders.get(1 - i),
+                    "waits for a lock",
+                    store -> store.lock(name).acquire());
+            start(holder, "releases a lock", store -> {
+                holder.process.world().threads().await(failed);
+                held.get(0).close();
+            });
+        }
+        processes.run(Duration.ofNanos(random.nextLong(Timing.ELECTION_NANOS)));
+    }
+
+    private User onMember(int host) {
+        return new User("a member", processes.process(host), stores.openBeside(host, ttl, REQUEST_TIMEOUT));
+    }
+
+    private User connected() {
+        SimProcess process = processes.bootClient();
+        List<String> addresses =
+                operator.members().stream().map(Member::address).toList();
+        Store store = Store.builder()
+                .leaseTtl(ttl)
+                .requestTimeout(REQUEST_TIMEOUT)
+                .world(process.world())
+                .connect(client -> client.addresses(addresses));
+        return new User("a connected process", process, store);
+    }
+
+    private void takeAway(int leader, Fault fault) {
+        processes.note("host " + leader + ": " + fault + " for good, beside leases of " + ttl);
+        switch (fault) {
+            case PAUSE -> processes.pause(leader, Timing.RECOVERY_LIMIT.multipliedBy(2));
+            case ISOLATE -> processes.isolate(leader);
+            default -> processes.kill(leader);
+        }
+    }
+
+    private void start(User user, String what, Work work) {
+        String text = user.name + " " + what;
+        pending.add(text);
+        user.process.start(() -> {
+            try {
+                work.run(user.store);
+                pending.remove(text);
+            } catch (InterruptedException | RuntimeException e) {
+                processes.violated(Invariant.LOCKS_FOLLOW_THE_LEADER, text + ", and fails", e);
+            }
+        });
+    }
+
+    /** Lets time pass until all work of a sort has ended. */
+    private void await(Invariant invariant, String sort, Duration limit) {
+        boolean ended = processes.runUntil(() -> pending.stream().noneMatch(text -> text.endsWith(sort)), limit);
+        RunSteps.require(
+                invariant, ended, "with a TTL of " + ttl + ", these have not ended within " + limit + ": " + pending);
+    }
+}
