@@ -53,8 +53,11 @@ public final class StoreLockProvider implements ExtensibleLockProvider, AutoClos
         try {
             long left = runs.close(PATIENCE);
             if (left > 0) {
-                LOG.warn("{} ShedLock locks were not released within {} s of the shutdown, and may stay taken for their"
-                        + " lockAtMostFor; let their tasks end upon an interrupt", left, PATIENCE.toSeconds());
+                LOG.warn(
+                        "{} ShedLock locks were not released within {} s of the shutdown, and may stay taken for their"
+                                + " lockAtMostFor; let their tasks end upon an interrupt",
+                        left,
+                        PATIENCE.toSeconds());
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

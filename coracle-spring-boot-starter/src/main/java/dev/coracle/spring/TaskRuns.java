@@ -45,7 +45,9 @@ final class TaskRuns {
     synchronized long close(Duration patience) throws InterruptedException {
         closed = true;
         long deadlineNanos = System.nanoTime() + patience.toNanos();
-        for (long leftNanos = patience.toNanos(); runs > 0 && leftNanos > 0; leftNanos = deadlineNanos - System.nanoTime()) {
+        for (long leftNanos = patience.toNanos();
+                runs > 0 && leftNanos > 0;
+                leftNanos = deadlineNanos - System.nanoTime()) {
             TimeUnit.NANOSECONDS.timedWait(this, leftNanos);
         }
         while (releases > 0) {

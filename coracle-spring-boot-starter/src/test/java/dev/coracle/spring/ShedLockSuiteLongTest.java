@@ -58,7 +58,9 @@ class ShedLockSuiteLongTest extends AbstractExtensibleLockProviderIntegrationTes
                     Span.of(entry.key()),
                     found.revision() + 1,
                     events -> removed.complete(events.get(0).isDeletion()));
-            assertThat(keys.lease(entry.lease()).handle((lease, ended) -> ended == null ? lease.ttl() : Duration.ZERO).join())
+            assertThat(keys.lease(entry.lease())
+                            .handle((lease, ended) -> ended == null ? lease.ttl() : Duration.ZERO)
+                            .join())
                     .isLessThan(SHORT_TTL);
             assertThat(removed).succeedsWithin(Duration.ofSeconds(30)).isEqualTo(true);
             watch.close();

@@ -109,7 +109,8 @@ public interface Store extends AutoCloseable {
 
         /** The world of the member or the client, whose futures must not wait behind the application's callbacks. */
         private static World reserved(World world) {
-            return new World(world.clock(), world.disk(), world.random(), world.threads().reserved(), world.networks());
+            return new World(
+                    world.clock(), world.disk(), world.random(), world.threads().reserved(), world.networks());
         }
 
         private Store open(Cluster cluster, World actual) {
@@ -168,8 +169,8 @@ public interface Store extends AutoCloseable {
 
     private String requirePlain(String name) {
         if (!Names.escape(name).equals(name)) {
-            throw new UnsupportedOperationException("name: " + name + " has a %, / or :, which " + getClass().getName()
-                    + " would escape; it must implement lockAt and electionAt");
+            throw new UnsupportedOperationException("name: " + name + " has a %, / or :, which "
+                    + getClass().getName() + " would escape; it must implement lockAt and electionAt");
         }
         return name;
     }
@@ -200,7 +201,10 @@ public interface Store extends AutoCloseable {
         return Optional.empty();
     }
 
-    /** The member, for its status, its backups and changes of members; empty in a process that has connected. */
+    /**
+     * The member, for its status, its backups and changes of members; empty in a process that has connected. The callbacks of its
+     * futures share a pool with the store's own steps, so fewer than 256 of them may block at once.
+     */
     Optional<Raft<?, ?, ?>> member();
 
     /**

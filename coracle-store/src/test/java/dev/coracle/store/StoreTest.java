@@ -163,6 +163,23 @@ class StoreTest {
     }
 
     @Test
+    void onlyLockAtAndElectionAtTakeANameAsItIs() throws Exception {
+        List<Hold> holds = List.of(
+                client.lock("/order:1%").acquire(),
+                client.election("/order:2%").campaign(""),
+                client.lockAt("/order:1%").acquire(),
+                client.electionAt("/order:2%").campaign(""));
+
+        assertThat(holds)
+                .map(hold -> hold.guard().span().key().toStringUtf8().replaceAll("[^/]*$", ""))
+                .containsExactly("%2Forder%3A1%25/", "%2Forder%3A2%25/", "/order:1%/", "/order:2%/");
+        assertThat(member.lockAt("/order:2%").tryLock()).isFalse();
+        assertThat(member.lockAt("%2Forder%3A1%25").tryLock()).isFalse();
+        assertThatThrownBy(() -> client.lockAt("")).hasMessageContaining("must be from 1 to 1024");
+        holds.forEach(Hold::close);
+    }
+
+    @Test
     void aHoldWhoseLeaseHasEndedIsLostAndItsGuardFails() throws Exception {
         try (Store holder = connect()) {
             Hold hold = holder.lock("revoked").acquire();
@@ -230,6 +247,58 @@ class StoreTest {
                     .containsExactly("me", "-", "me", "-");
             assertThat(watch.ended()).isNotDone();
         }
+    }
+
+    @Test
+    void anInterruptWhileATaskCleansUpAfterALossEndsTheCall() throws Exception {
+        try (Store candidate = connect()) {
+            AtomicInteger runs = new AtomicInteger();
+            assertThatThrownBy(() -> candidate.election("shutdown").runWhileLeader(hold -> {
+                        assertThat(runs.incrementAndGet()).isEqualTo(1);
+                        var unused = THREADS.submit(() -> {
+                            client.keys()
+                                    .revoke(firstEntry("shutdown/").lease())
+                                    .get();
+                            return candidate.lock("after the loss").acquire();
+                        });
+                        try {
+                            new CountDownLatch(1).await();
+                        } finally {
+                            Thread.currentThread().interrupt();
+                        }
+                    }))
+                    .isInstanceOf(InterruptedException.class);
+            assertThat(Thread.interrupted()).isFalse();
+        }
+    }
+
+    @Test
+    void aMapsListenerThatClosesItsWatchHearsNoMoreOfTheRevision() throws Exception {
+        CompletableFuture<Watch> watch = new CompletableFuture<>();
+        CountDownLatch loaded = new CountDownLatch(1);
+        AtomicInteger changes = new AtomicInteger();
+        watch.complete(client.map("closed", Codec.utf8()).watch(new StoreMap.Listener<>() {
+            @Override
+            public void onContent(Map<String, String> content) {
+                loaded.countDown();
+            }
+
+            @Override
+            public void onChange(String key, Optional<String> value) {
+                changes.incrementAndGet();
+                watch.join().close();
+            }
+        }));
+        loaded.await();
+
+        client.keys()
+                .txn(Op.all(Op.put("map:closed/a", ""), Op.put("map:closed/b", "")))
+                .get();
+        watch.get().ended().get();
+
+        // A round trip gives the listener's thread time for a wrong call.
+        assertThat(client.map("closed", Codec.utf8()).size()).isEqualTo(2);
+        assertThat(changes).hasValue(1);
     }
 
     @Test
@@ -328,6 +397,69 @@ class StoreTest {
             }
             served.await();
         }
+    }
+
+    @Test
+    void callbacksThatBlockAllTheirThreadsDelayNoCallOfTheStore() throws Exception {
+        Object monitor = new Object();
+        CountDownLatch served = new CountDownLatch(400);
+        CountDownLatch blocked = new CountDownLatch(256);
+        Runnable callback = () -> {
+            blocked.countDown();
+            synchronized (monitor) {
+                served.countDown();
+            }
+        };
+        try (Store loser = connect()) {
+            Hold lost = loser.lock("lost beside callbacks").acquire();
+            synchronized (monitor) {
+                // Asynchronous, since this thread would run the callback of a future that is done.
+                for (int i = 0; i < 400; i++) {
+                    var unused = client.keys()
+                            .put(Op.put("callbacks", ""))
+                            .thenRunAsync(callback, World.real().threads().dependents());
+                }
+                blocked.await();
+
+                for (Store store : List.of(client, member)) {
+                    Hold first = store.lock("beside callbacks").acquire();
+                    Future<Hold> second = THREADS.submit(store.lock("beside callbacks")::acquire);
+                    while (store.keys()
+                                    .get(Op.get(Span.prefix("beside callbacks/")))
+                                    .join()
+                                    .count()
+                            < 2) {
+                        LockSupport.parkNanos(1_000_000);
+                    }
+                    first.close();
+                    second.get().close();
+                    assertThat(store.map("beside callbacks", Codec.utf8()).get("k"))
+                            .isEmpty();
+                }
+                CompletableFuture<Hold> loss = lost.lost();
+                var unused = loss.thenRun(callback);
+                client.keys()
+                        .revoke(firstEntry("lost beside callbacks/").lease())
+                        .get();
+                loser.lock("after the loss").acquire().close();
+                assertThat(loss.get()).isSameAs(lost);
+            }
+            served.await();
+        }
+    }
+
+    @Test
+    void callbacksRunOnThreadsThatMayBlock() throws Exception {
+        String own = Thread.currentThread().getName();
+        String ranOn = own;
+        while (ranOn.equals(own)) {
+            BlockingQueue<String> names = new LinkedBlockingQueue<>();
+            var unused = member.keys()
+                    .put(Op.put("thread", ""))
+                    .thenRun(() -> names.add(Thread.currentThread().getName()));
+            ranOn = names.take();
+        }
+        assertThat(ranOn).startsWith("coracle-callback");
     }
 
     @Test

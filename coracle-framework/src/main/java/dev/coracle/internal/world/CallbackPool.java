@@ -77,7 +77,12 @@ final class CallbackPool implements Executor {
         this.pool = new Pool(name, threads);
         this.watcher = watcher;
         spare = new ThreadPoolExecutor(
-                0, MAX_SPARE_THREADS, 10, TimeUnit.SECONDS, new SynchronousQueue<>(), DaemonThreads.shared(name + "-spare"));
+                0,
+                MAX_SPARE_THREADS,
+                10,
+                TimeUnit.SECONDS,
+                new SynchronousQueue<>(),
+                DaemonThreads.shared(name + "-spare"));
     }
 
     @Override

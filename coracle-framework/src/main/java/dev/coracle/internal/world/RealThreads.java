@@ -28,7 +28,8 @@ public final class RealThreads implements World.Threads {
     /** Shared by all members and clients of the process, since callbacks may still run after these are closed. */
     private static final Executor CALLBACKS = new CallbackPool("coracle-callback", POOL_THREADS, WATCHER);
 
-    private static final RealThreads RESERVED = new RealThreads(new CallbackPool("coracle-step", POOL_THREADS, WATCHER));
+    private static final RealThreads RESERVED =
+            new RealThreads(new CallbackPool("coracle-step", POOL_THREADS, WATCHER));
 
     private final Executor dependents;
 

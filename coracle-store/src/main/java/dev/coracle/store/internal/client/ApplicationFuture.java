@@ -83,7 +83,8 @@ public final class ApplicationFuture<T> extends CompletableFuture<T> {
 
     @Override
     public CompletableFuture<T> completeAsync(Supplier<? extends T> supplier, Executor executor) {
-        var unused = outcome.completeAsync(supplier, executor).whenComplete((value, failure) -> callbacks.execute(this::settle));
+        var unused = outcome.completeAsync(supplier, executor)
+                .whenComplete((value, failure) -> callbacks.execute(this::settle));
         return this;
     }
 

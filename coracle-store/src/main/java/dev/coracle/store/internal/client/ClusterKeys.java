@@ -71,7 +71,9 @@ public final class ClusterKeys implements Keys {
         } catch (StoreException refusal) {
             return CompletableFuture.failedFuture(refusal);
         }
-        return result(Validation.mayWrite(txn) ? write(txn) : requests.ask(new Request.Read(txn)), reply -> ((Reply.Ran) reply).result());
+        return result(
+                Validation.mayWrite(txn) ? write(txn) : requests.ask(new Request.Read(txn)),
+                reply -> ((Reply.Ran) reply).result());
     }
 
     private CompletableFuture<Reply> write(Op.Txn txn) {
@@ -83,8 +85,8 @@ public final class ClusterKeys implements Keys {
     }
 
     private <T extends Result> CompletableFuture<T> only(CompletableFuture<Reply> ran, Class<T> type) {
-        return result(ran, 
-                reply -> type.cast(((Reply.Ran) reply).result().results().get(0)));
+        return result(
+                ran, reply -> type.cast(((Reply.Ran) reply).result().results().get(0)));
     }
 
     @Override

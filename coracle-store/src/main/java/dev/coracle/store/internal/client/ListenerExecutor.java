@@ -1,6 +1,5 @@
 package dev.coracle.store.internal.client;
 
-import java.util.ArrayDeque;
 import java.util.LinkedList;
 import java.util.Queue;
 import java.util.concurrent.Executor;

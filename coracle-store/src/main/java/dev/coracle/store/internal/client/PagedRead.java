@@ -40,19 +40,23 @@ public final class PagedRead {
     }
 
     private void fetch(Op.Get rest) {
-        requests.scheduler().whenDone(requests.ask(new Request.Page(rest)), (reply, failure) -> {
-            if (failure == null) {
-                onPage((Reply.Ran) reply);
-            } else if (Failures.is(StoreException.Kind.COMPACTED, failure)
-                    && whole.revision() <= 0
-                    && restarts++ < MAX_RESTARTS) {
-                entries.clear();
-                first = null;
-                fetch(whole);
-            } else {
-                outcome.completeExceptionally(failure);
-            }
-        }, Scheduler.failing(outcome));
+        requests.scheduler()
+                .whenDone(
+                        requests.ask(new Request.Page(rest)),
+                        (reply, failure) -> {
+                            if (failure == null) {
+                                onPage((Reply.Ran) reply);
+                            } else if (Failures.is(StoreException.Kind.COMPACTED, failure)
+                                    && whole.revision() <= 0
+                                    && restarts++ < MAX_RESTARTS) {
+                                entries.clear();
+                                first = null;
+                                fetch(whole);
+                            } else {
+                                outcome.completeExceptionally(failure);
+                            }
+                        },
+                        Scheduler.failing(outcome));
     }
 
     private void onPage(Reply.Ran reply) {

@@ -171,7 +171,9 @@ public final class Requests {
                                     + " does a majority of its members run?"));
         } else {
             scheduler.schedule(
-                    () -> tryOnce(sender, deadlineNanos, outcome), expired ? 0 : PAUSE_NANOS, Scheduler.failing(outcome));
+                    () -> tryOnce(sender, deadlineNanos, outcome),
+                    expired ? 0 : PAUSE_NANOS,
+                    Scheduler.failing(outcome));
         }
     }
 }

@@ -30,7 +30,8 @@ public final class Scheduler implements AutoCloseable {
     /** How many sweeps a request may outlast its timeout. Sweeps are counted, not time, since the process may have paused. */
     private static final int MAX_OVERDUE_SWEEPS = 8;
 
-    private static final String OVERDUE = "the request has not ended within its timeout; has this process run out of memory?";
+    private static final String OVERDUE =
+            "the request has not ended within its timeout; has this process run out of memory?";
 
     private final World world;
     private final World.Worker timer;
@@ -324,11 +325,7 @@ public final class Scheduler implements AutoCloseable {
                 attach();
             } else if (deadlineNanos != null && nowNanos - deadlineNanos > 0 && ++overdueSweeps > MAX_OVERDUE_SWEEPS) {
                 future.completeExceptionally(new RaftException(
-                        RaftException.Kind.TIMED_OUT,
-                        RaftException.Certainty.UNKNOWN,
-                        null,
-                        OVERDUE,
-                        null));
+                        RaftException.Kind.TIMED_OUT, RaftException.Certainty.UNKNOWN, null, OVERDUE, null));
             }
         }
     }

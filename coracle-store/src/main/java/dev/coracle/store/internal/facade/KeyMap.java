@@ -127,19 +127,16 @@ final class KeyMap<V> implements StoreMap<V> {
         Objects.requireNonNull(listener, "listener");
         // The listener may close the watch between the events of one revision.
         AtomicReference<Future<?>> ended = new AtomicReference<>(new CompletableFuture<>());
-        Watch watch = watches.mirror(
-                Span.prefix(prefix),
-                entries -> listener.onContent(mapOf(entries)),
-                events -> {
-                    for (Event event : events) {
-                        if (ended.get().isDone()) {
-                            return;
-                        }
-                        listener.onChange(
-                                nameOf(event.entry()),
-                                event.isDeletion() ? Optional.empty() : Optional.of(valueOf(event.entry())));
-                    }
-                });
+        Watch watch = watches.mirror(Span.prefix(prefix), entries -> listener.onContent(mapOf(entries)), events -> {
+            for (Event event : events) {
+                if (ended.get().isDone()) {
+                    return;
+                }
+                listener.onChange(
+                        nameOf(event.entry()),
+                        event.isDeletion() ? Optional.empty() : Optional.of(valueOf(event.entry())));
+            }
+        });
         ended.set(watch.ended());
         return watch;
     }

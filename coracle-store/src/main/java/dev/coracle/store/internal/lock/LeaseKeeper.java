@@ -62,7 +62,8 @@ final class LeaseKeeper {
                 || (newest.isDone() && !newest.join().isValid())) {
             long sentNanos = scheduler.nanoTime();
             // The session makes the grant follow a change of leader.
-            newest = scheduler.map(requests.once(new Request.Grant(0, ttl.toMillis()), halfTtlOr(requests.timeout())),
+            newest = scheduler.map(
+                    requests.once(new Request.Grant(0, ttl.toMillis()), halfTtlOr(requests.timeout())),
                     reply -> keep(new ProcessLease((Reply.OfLease) reply, sentNanos, scheduler), sentNanos));
         }
         return newest;
@@ -116,7 +117,8 @@ final class LeaseKeeper {
             }
             long nowNanos = scheduler.nanoTime();
             if (nowNanos - nextNanos >= 0) {
-                unanswered.add(new Renewal(nowNanos, cluster.propose(new Request.Renew(lease.id), halfTtlOr(MAX_RENEWAL_TIMEOUT))));
+                unanswered.add(new Renewal(
+                        nowNanos, cluster.propose(new Request.Renew(lease.id), halfTtlOr(MAX_RENEWAL_TIMEOUT))));
                 // Unless this one is confirmed, the next follows soon: this one may have gone to a dead leader.
                 nextNanos = nowNanos + Math.min(ttl.toNanos() / TICKS_PER_TTL * 3 / 2, MAX_PAUSE_NANOS);
             }

@@ -15,11 +15,13 @@ import dev.coracle.store.internal.client.Watches;
 import dev.coracle.store.internal.model.Names;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -135,7 +137,9 @@ final class QueuedElection implements Election {
     /** A watch's copy of the queue. */
     private static final class Candidates {
         private final Consumer<Optional<String>> listener;
-        private final Map<ByteString, KeyValue> byKey = new TreeMap<>(Span.ORDER);
+        private final Map<ByteString, KeyValue> byKey = new HashMap<>();
+        private final NavigableSet<KeyValue> byAge = new TreeSet<>(
+                Comparator.comparingLong(KeyValue::createRevision).thenComparing(KeyValue::key, Span.ORDER));
         private @Nullable KeyValue leader;
         private boolean reported;
 
@@ -145,19 +149,28 @@ final class QueuedElection implements Election {
 
         void replace(List<KeyValue> entries) {
             byKey.clear();
-            entries.forEach(entry -> byKey.put(entry.key(), entry));
+            byAge.clear();
+            entries.forEach(this::add);
             report();
         }
 
         void change(List<Event> events) {
             for (Event event : events) {
-                byKey.compute(event.entry().key(), (key, old) -> event.isDeletion() ? null : event.entry());
+                Optional.ofNullable(byKey.remove(event.entry().key())).ifPresent(byAge::remove);
+                if (!event.isDeletion()) {
+                    add(event.entry());
+                }
             }
             report();
         }
 
+        private void add(KeyValue entry) {
+            byKey.put(entry.key(), entry);
+            byAge.add(entry);
+        }
+
         private void report() {
-            Optional<KeyValue> oldest = byKey.values().stream().min(Comparator.comparingLong(KeyValue::createRevision));
+            Optional<KeyValue> oldest = byAge.stream().findFirst();
             if (!reported || !Objects.equals(oldest.orElse(null), leader)) {
                 reported = true;
                 leader = oldest.orElse(null);

@@ -66,11 +66,20 @@ final class QueuedLock implements FencedLock {
         if (own.isPresent() && !own.get().isValid()) {
             throw own.get().lostException();
         }
-        return maybeOwn(own);
+        own.ifPresent(hold -> threads.enter(contest.queue, hold));
+        return own.isPresent();
     }
 
     private boolean maybeOwn(Optional<QueuedHold> hold) {
-        hold.ifPresent(own -> threads.enter(contest.queue, own));
+        if (hold.isPresent()) {
+            try {
+                threads.enter(contest.queue, hold.get());
+            } catch (OutOfMemoryError noMemory) {
+                // No thread could ever unlock it.
+                hold.get().release();
+                throw noMemory;
+            }
+        }
         return hold.isPresent();
     }
 
