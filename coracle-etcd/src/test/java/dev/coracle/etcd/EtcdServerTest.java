@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.coracle.TlsFiles;
 import dev.coracle.store.Op;
 import dev.coracle.store.Store;
+import dev.coracle.store.StoreLimits;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -37,6 +38,30 @@ class EtcdServerTest extends Served {
                 RawClient asker = new RawClient(fresh)) {
             Fields status = asker.call(RawClient.STATUS);
             assertThat(status.number(9)).isPositive().isLessThanOrEqualTo(status.number(3));
+        }
+    }
+
+    @Test
+    void theAlarmLastsWhileGrowthIsRefusedAndFailsNoProbe() throws Exception {
+        put("filler", "v".repeat(60_000));
+        store.setLimits(new StoreLimits(64 << 10, StoreLimits.DEFAULTS.historyBytes()));
+        try {
+            assertThat(client.failure(RawClient.PUT, 1, "more", 2, "v".repeat(10_000)))
+                    .isEqualTo("RESOURCE_EXHAUSTED: etcdserver: mvcc: database space exceeded");
+            Members.until(() -> client.call(MAINTENANCE + "Alarm").set().hasField(2));
+            client.call(RANGE, 1, "health");
+            assertThat(client.call(MAINTENANCE + "Alarm").messages(2)).isEmpty();
+            assertThat(client.call(RawClient.STATUS).set().hasField(8)).isFalse();
+            assertThat(client.call(MAINTENANCE + "Alarm", 1, 2).messages(2))
+                    .as("disarmed")
+                    .isEmpty();
+            assertThat(client.call(MAINTENANCE + "Alarm").messages(2))
+                    .containsExactly(Fields.of(1, store.member().orElseThrow().id(), 2, 1));
+
+            client.call(RawClient.DELETE, 1, "filler");
+            Members.until(() -> !client.call(MAINTENANCE + "Alarm").set().hasField(2));
+        } finally {
+            store.setLimits(StoreLimits.DEFAULTS);
         }
     }
 
