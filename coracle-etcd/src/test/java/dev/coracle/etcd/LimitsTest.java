@@ -187,6 +187,7 @@ class LimitsTest extends Served {
         }
         put("small", "v".repeat(10_000));
         client.begin(RawClient.DELETE, 1, "old/", 2, "old0", 3, true);
+        Members.until(() -> count("old") == 0);
         Members.until(() ->
                 client.failure(RawClient.PUT, 1, "small", 4, true, 5, true).contains("has taken effect"));
     }
