@@ -129,7 +129,7 @@ final class KeyMap<V> implements StoreMap<V> {
         AtomicReference<Future<?>> ended = new AtomicReference<>(new CompletableFuture<>());
         Watch watch = watches.mirror(Span.prefix(prefix), entries -> listener.onContent(mapOf(entries)), events -> {
             for (Event event : events) {
-                if (ended.get().isDone()) {
+                if (Objects.requireNonNull(ended.get()).isDone()) {
                     return;
                 }
                 listener.onChange(

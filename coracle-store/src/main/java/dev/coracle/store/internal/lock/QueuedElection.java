@@ -79,6 +79,7 @@ final class QueuedElection implements Election {
     }
 
     /** Runs the task with an interrupt upon the loss. That interrupt does not leave this method. */
+    @SuppressWarnings("InterruptedInCatchBlock") // The exception that is thrown stands for the flag.
     private static void runInterruptibly(QueuedHold hold, Task task) throws InterruptedException {
         Interrupter interrupter = new Interrupter();
         boolean taken = false;
