@@ -3,9 +3,7 @@ package dev.coracle.store;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.Raft;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -29,52 +27,24 @@ import org.junit.jupiter.params.provider.ValueSource;
 class FullHeapLongTest {
     private static final String SERIAL = "-XX:+UseSerialGC";
     private static final String G1 = "-XX:+UseG1GC -XX:-UseCompressedOops";
-    private static final String LISTENS = "listens on ";
     private static final Store.Builder PATIENT =
             Store.builder().requestTimeout(Duration.ofSeconds(60)).leaseTtl(Duration.ofMinutes(10));
 
-    private final List<Process> processes = new ArrayList<>();
+    private final List<MemberProcess> members = new ArrayList<>();
 
     @TempDir
     Path root;
 
-    /** A member in a directory, and a learner if it is given an address to join. It ends with its input. */
-    static final class Main {
-        public static void main(String[] arguments) throws Exception {
-            try (Store store = PATIENT.start(member -> {
-                member.raftAddress("127.0.0.1:0").dataDirectory(Path.of(arguments[0]));
-                if (arguments.length > 1) {
-                    member.join(arguments[1]).learner(true);
-                }
-            })) {
-                System.out.println(LISTENS + store.member().orElseThrow().raftAddress());
-                var unused = System.in.read();
-            }
-        }
-    }
-
     @AfterEach
-    void end() throws InterruptedException {
-        for (Process process : processes) {
-            process.destroyForcibly().waitFor();
-        }
+    void end() {
+        members.forEach(MemberProcess::close);
     }
 
     /** Returns the member's address. */
     private String start(String options, String... arguments) throws IOException {
-        Process process = JavaProcess.start(options + " -Xmx96m -XX:+ExitOnOutOfMemoryError", Main.class, arguments);
-        processes.add(process);
-        BufferedReader out = process.inputReader(StandardCharsets.UTF_8);
-        for (String line = out.readLine(); line != null; line = out.readLine()) {
-            if (line.startsWith(LISTENS)) {
-                Thread rest = new Thread(() -> out.lines().forEach(System.out::println));
-                rest.setDaemon(true);
-                rest.start();
-                return line.substring(LISTENS.length());
-            }
-            System.out.println(line);
-        }
-        throw new AssertionError("the member has not started");
+        MemberProcess member = MemberProcess.start(options + " -Xmx96m", arguments);
+        members.add(member);
+        return member.address();
     }
 
     /** Keeps several requests under way until one is refused as full. Returns how many have certainly passed. */
@@ -139,8 +109,8 @@ class FullHeapLongTest {
             start(options, follower);
             int batches = fill(store, shape, 0);
             awaitFollower(leader);
-            processes.get(0).getOutputStream().close();
-            assertThat(processes.get(0).waitFor()).isZero();
+            members.get(0).process().getOutputStream().close();
+            assertThat(members.get(0).process().waitFor()).isZero();
 
             for (int i = 0; i < batches; i++) {
                 store.keys().txn(shape.batch(i, 0)).join();
@@ -156,7 +126,7 @@ class FullHeapLongTest {
     private void awaitFollower(Raft<?, ?, ?> leader) {
         long commit = leader.status().commit();
         while (leader.reports().join().get(1).applied() < commit) {
-            assertThat(processes.get(processes.size() - 1).isAlive()).isTrue();
+            assertThat(members.get(members.size() - 1).process().isAlive()).isTrue();
             LockSupport.parkNanos(50_000_000);
         }
     }
