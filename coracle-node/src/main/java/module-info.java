@@ -1,4 +1,6 @@
-/** A durable Raft node: the agents that drive the Raft core, and the interfaces to storage, network and state machine. */
+/**
+ * A durable Raft node: the workers that drive the Raft core, and the interfaces to storage, network and state machine.
+ */
 @SuppressWarnings("module") // The modules named below are built later, so the compiler cannot find them.
 module dev.coracle.node {
     requires transitive dev.coracle.raft;

@@ -14,34 +14,36 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A thread that runs one agent. When the agent is idle, the thread spins for a few microseconds, and then sleeps until
- * it is woken or its sleep time ends. Waking a sleeping thread is expensive, so a running thread is only signalled. A
- * thread that has queued work and is otherwise idle can also call {@link #help} to run the agent itself, while the
- * agent's own thread keeps sleeping.
+ * A thread that runs one worker, an {@link Agent}, by calling its {@code doWork} repeatedly. When there is no work, the
+ * thread spins for a few microseconds, and then sleeps until it is woken or its sleep time ends. Waking a thread is
+ * expensive. So another thread that has queued work, and is otherwise idle, can call {@link #help} to run the worker
+ * itself.
  *
- * <p>The thread that currently runs the agent is called its owner. One atomic state variable ensures that there is at
- * most one owner, and that no wake-up is lost: callers queue work before they signal, and a signalled owner must run
- * another turn before it may sleep.
+ * <p>One atomic state variable ensures that at most one thread runs the worker at a time, and that no wake-up is lost.
+ * Callers first queue their work and then signal it. After a signal, {@code doWork} is called again before the thread
+ * may sleep.
  */
 public final class AgentRunner implements AutoCloseable {
     /**
-     * How often an idle thread spins before it sleeps. The spin outlasts a hand-off between two running threads, but is
-     * shorter than a wake-up.
+     * How many times an idle thread spins before it sleeps. That is long enough for another running thread to pass it
+     * work, but takes less time than waking a thread.
      */
     private static final int SPINS = 64;
 
-    /** How many turns a thread runs in {@link #help} before it leaves the remaining work to the agent's own thread. */
+    /**
+     * The maximum number of {@code doWork} calls in one {@link #help}. Remaining work is left to this runner's thread.
+     */
     private static final int MAX_HELPER_TURNS = 4;
 
     /**
-     * Other agents sleep this many times longer than the loop. The loop must wake for ticks, while the others are woken
-     * when work arrives.
+     * A node's background workers sleep this many times longer than its event loop. The event loop must wake up for
+     * Raft's clock ticks, while the workers are woken when work arrives.
      */
     private static final int IDLE_FACTOR = 20;
 
     /**
-     * The longest sleep of an agent other than the loop. Agents must poll, because nothing wakes them when a full disk
-     * has room again.
+     * The longest sleep of a background worker, such as the log writer. Workers must poll, because nothing wakes them
+     * when a full disk has room again.
      */
     private static final long MAX_IDLE_NANOS = 1_000_000_000;
 
@@ -50,16 +52,16 @@ public final class AgentRunner implements AutoCloseable {
 
     private static final Logger LOGGER = LoggerFactory.getLogger(RaftNode.class);
 
-    /** State: no thread is running the agent, and the agent's own thread sleeps. */
+    /** State: this runner's thread sleeps, and no other thread is running its worker. */
     private static final int ASLEEP = 0;
 
-    /** State: some thread is running the agent. */
+    /** State: some thread is running the worker. */
     private static final int RUNNING = 1;
 
-    /** State: some thread is running the agent, and work may have arrived that the current turn has not seen. */
+    /** State: some thread is running the worker, and must check for newly queued work before it stops. */
     private static final int SIGNALLED = 2;
 
-    /** State: the agent is reserved for its own thread, which is waking up. */
+    /** State: this runner's thread is waking up, and no other thread may start to run its worker. */
     private static final int WAKING = 3;
 
     private static final VarHandle STATE;
@@ -81,26 +83,27 @@ public final class AgentRunner implements AutoCloseable {
     private volatile boolean closed;
 
     /**
-     * The shortest {@link Agent#restNanos} that helping threads have seen since the agent's own thread went to sleep.
-     * Accessed only by the thread that is running the agent.
+     * The shortest sleep that the worker has asked for while other threads ran it through {@link #help}. It is reset
+     * when this runner's thread goes to sleep. Accessed only by the thread that is running the worker.
      */
     private long restNanos = Long.MAX_VALUE;
 
     /**
-     * The time at which the agent's sleeping thread wakes up by itself. Accessed only by the thread that is running the
-     * agent.
+     * The time at which this runner's sleeping thread wakes up by itself. Accessed only by the thread that is running
+     * the worker.
      */
     private long wakesNanos;
 
     /**
-     * The exception that the agent threw inside {@link #help}, or null. The agent's own thread reports it. Accessed
-     * only by the thread that is running the agent.
+     * An exception thrown by the worker while another thread ran it through {@link #help}, or null. This runner's
+     * thread reports it. Accessed only by the thread that is running the worker.
      */
     private @Nullable Throwable thrown;
 
     /**
-     * The foreign thread that is running this agent in {@link #help}, or null. {@link #close} uses it to avoid waiting
-     * for itself. It need not be volatile, because a thread only compares it with itself.
+     * The thread that is currently running the worker through {@link #help}, or null. If that thread calls
+     * {@link #close}, it must not wait, or it would deadlock. The field need not be volatile, because a thread only
+     * checks whether the value is itself.
      */
     private @Nullable Thread helper;
 
@@ -114,11 +117,11 @@ public final class AgentRunner implements AutoCloseable {
     }
 
     /**
-     * Starts a thread that runs an agent.
+     * Starts a thread that calls {@code agent.doWork} repeatedly.
      *
      * @param name the thread's name
-     * @param maxSleepNanos the longest time that the thread sleeps; for a node's loop, at most one tick
-     * @param onError called on the new thread if the agent throws; the thread then ends
+     * @param maxSleepNanos the longest time that the thread sleeps; for a node's event loop, at most one tick
+     * @param onError called on the new thread if {@code agent} throws; the thread then ends
      */
     public static AgentRunner start(
             String name, Agent agent, Clock clock, long maxSleepNanos, Consumer<Throwable> onError) {
@@ -133,8 +136,8 @@ public final class AgentRunner implements AutoCloseable {
     }
 
     /**
-     * Starts a thread for each of a node's agents, named after the node and the agent. The loop's thread sleeps for at
-     * most half a tick.
+     * Starts a thread for each of a node's workers, named after the node and the worker. The event loop's thread sleeps
+     * for at most half a tick.
      *
      * @return a handle whose {@code close} stops the node, ends the threads, and waits for them as {@link #close} does
      */
@@ -149,7 +152,7 @@ public final class AgentRunner implements AutoCloseable {
         return () -> {
             node.close();
             runners.forEach(AgentRunner::close);
-            // Run each agent once more, since it may have been given work after its thread had ended.
+            // Run each worker once more, since it may have been given work after its thread had ended.
             for (Agent agent : node.agents()) {
                 if (!(agent instanceof ApplicationAgent application && application.isAbandoned())) {
                     agent.doWork(clock.nanoTime());
@@ -162,7 +165,7 @@ public final class AgentRunner implements AutoCloseable {
         try {
             while (!closed) {
                 // Clear the interrupt flag, which application code may have set. It would keep this thread from
-                // sleeping, and would close any file that an agent uses on this thread.
+                // sleeping, and would close any file that a worker uses on this thread.
                 Thread.interrupted();
                 state = RUNNING;
                 if (agent.doWork(clock.nanoTime()) != 0 || spinUntilSignalled()) {
@@ -177,7 +180,7 @@ public final class AgentRunner implements AutoCloseable {
                     }
                 }
             }
-            // One last turn handles the work that was queued before the runner was closed.
+            // One last call handles the work that was queued before the runner was closed.
             agent.doWork(clock.nanoTime());
         } catch (Throwable cause) {
             onError.accept(cause);
@@ -192,8 +195,9 @@ public final class AgentRunner implements AutoCloseable {
     }
 
     /**
-     * Chooses how long the agent's thread sleeps. If the agent asked a helping thread for an early turn, it will
-     * probably ask again. The sleep is then kept equally short, because a longer one would need a wake-up each time.
+     * Chooses how long this runner's thread sleeps. If the worker recently asked for a short sleep while another thread
+     * ran it, it will probably do so again. This sleep is then equally short, so that the other thread need not wake
+     * this one each time.
      */
     private long planSleep() {
         long now = clock.nanoTime();
@@ -204,44 +208,43 @@ public final class AgentRunner implements AutoCloseable {
     }
 
     /**
-     * Records how long the agent may stay idle, and tells whether its sleeping thread will wake by itself within that
-     * time.
+     * Records how long the worker may stay idle, and tells whether this runner's sleeping thread will wake by itself
+     * within that time.
      */
     private boolean mayRest() {
         long now = clock.nanoTime();
         long nanos = agent.restNanos(now);
         restNanos = Math.min(restNanos, nanos);
         long leftNanos = wakesNanos - now;
-        // A wake-up time in the past proves nothing: the thread may have found a helper running the agent, and gone
-        // back to sleep.
+        // Do not rely on a wake-up time in the past. The runner's thread may have woken then, found another thread
+        // running the worker, and gone back to sleep.
         return nanos == Long.MAX_VALUE || (leftNanos > 0 && leftNanos <= nanos);
     }
 
     /**
-     * Marks the agent as not running, and returns true. Returns false instead if new work was signalled during the last
-     * turn.
+     * Marks the worker as not running, and returns true. Returns false instead if new work was signalled while it ran.
      */
     private boolean release() {
         return STATE.compareAndSet(this, RUNNING, ASLEEP);
     }
 
     /**
-     * Sleeps until this thread may run the agent: either it was woken, or the time is up and no other thread is running
-     * the agent.
+     * Sleeps until this thread may run the worker: either it was woken, or the time is up and no other thread is
+     * running the worker.
      */
     private void sleep(long nanos) {
         LockSupport.parkNanos(this, nanos);
         while (state != WAKING && !STATE.compareAndSet(this, ASLEEP, RUNNING)) {
-            // Another thread is running the agent, and may be relying on this thread's timed wake-up. Signal that
-            // thread, so that it hands the agent back when it is done.
+            // Another thread is running the worker, and may be relying on this thread's timed wake-up. Signal that
+            // thread, so that it hands the worker back when it is done.
             wake();
             LockSupport.parkNanos(this, nanos);
         }
     }
 
     /**
-     * Makes the agent run another turn, and wakes its thread if that sleeps. Any thread may call this after it has
-     * queued work.
+     * Ensures that the worker checks for work again, and wakes its thread if that sleeps. Any thread may call this
+     * after it has queued work.
      */
     public void wake() {
         // The queues publish work with ordered writes. Without a fence, the read of the state below could be reordered
@@ -258,8 +261,8 @@ public final class AgentRunner implements AutoCloseable {
     }
 
     /**
-     * Runs a few turns of the agent on the calling thread, and leaves any remaining work to the agent's own thread. If
-     * another thread is already running the agent, this method only calls {@link #wake}.
+     * Runs the worker briefly on the calling thread, and leaves any remaining work to this runner's thread. If another
+     * thread is already running the worker, this method only calls {@link #wake}.
      */
     public void help() {
         VarHandle.fullFence();
@@ -282,15 +285,15 @@ public final class AgentRunner implements AutoCloseable {
             state = WAKING;
             LockSupport.unpark(thread);
         } else if (closed) {
-            // The runner was closed meanwhile, and its thread is waiting to run the agent's last turn.
+            // The runner was closed meanwhile, and its thread is waiting to run the worker one last time.
             LockSupport.unpark(thread);
         }
     }
 
     /**
-     * Ends the thread after one more turn of its agent, and waits for the thread unless the agent itself is the caller.
-     * For a node's applier and snapshot writer, the wait is limited to five seconds. A thread that is still inside the
-     * state machine is then abandoned, and ends when the state machine returns.
+     * Ends the thread after one last call of {@code doWork}. Waits for the thread, unless called from inside
+     * {@code doWork}. If the thread applies entries or writes snapshots, the wait is limited to five seconds. A thread
+     * that is still inside the state machine is then abandoned, and ends when the state machine returns.
      */
     @Override
     public void close() {

@@ -26,8 +26,8 @@ public interface Disk {
     }
 
     /**
-     * Thrown on an attempt to open a file that this process has locked. Closing the second handle would release the
-     * lock.
+     * Thrown on an attempt to open a file that this process has locked. Opening it again is refused, because closing
+     * the second handle would release the lock.
      */
     final class LockedException extends IOException {
         private static final long serialVersionUID = 1L;

@@ -21,8 +21,8 @@ public record Failure(Kind kind, long leader, String text) {
     }
 
     /**
-     * The cause of a request's failure. Later versions may add kinds, but each kind has one of the three values of
-     * {@link Certainty}.
+     * The cause of a request's failure. Later versions may add kinds, so callers should rely on {@link #certainty} for
+     * kinds that they do not know.
      */
     public enum Kind {
         /** The request needs the leader, and this node is not the leader. */
@@ -40,8 +40,8 @@ public record Failure(Kind kind, long leader, String text) {
         /** Another configuration change must complete first. */
         CHANGE_PENDING(Certainty.RETRY),
         /**
-         * The configuration change is invalid for the current configuration, or has a format that some members would
-         * ignore.
+         * The configuration change is invalid for the current configuration, or it uses {@code ConfChangeV2} and some
+         * members may not understand that format.
          */
         REFUSED_CONFIG(Certainty.NOT_DONE),
         /** The leadership transfer did not succeed. */
@@ -74,13 +74,16 @@ public record Failure(Kind kind, long leader, String text) {
             this.certainty = certainty;
         }
 
-        /** Returns whether a request that fails with this kind may have taken effect, and may be retried. */
+        /**
+         * Returns what this kind of failure means for a request: whether it may have taken effect, and whether to retry
+         * it.
+         */
         public Certainty certainty() {
             return certainty;
         }
     }
 
-    /** Returns whether the request may have taken effect, and may be retried. */
+    /** Returns what this failure means for the request: whether it may have taken effect, and whether to retry it. */
     public Certainty certainty() {
         return kind.certainty();
     }

@@ -42,8 +42,8 @@ import java.util.concurrent.TimeUnit;
  */
 public final class FileDisk implements Disk {
     /**
-     * The files that are open in this process; the set is its own lock. NB: an interrupt or the garbage collector may
-     * also close a file, after which its inode number may be reused for another file.
+     * The files that are open in this process; access is synchronized on the set. NB: an interrupt or the garbage
+     * collector may also close a file, after which its inode number may be reused for another file.
      */
     private static final Set<OpenFile> OPEN_FILES = Collections.newSetFromMap(new WeakHashMap<>());
 

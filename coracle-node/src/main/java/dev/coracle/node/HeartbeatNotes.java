@@ -3,16 +3,16 @@ package dev.coracle.node;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets the user of a node attach a few bytes, called a note, to heartbeats and their replies. The Raft core never sees
- * the notes. They may be lost, delayed, reordered or duplicated.
+ * Lets an application attach a few bytes of its own to Raft heartbeats and their replies. Such an attachment is called
+ * a note. The Raft core never sees the notes. They may be lost, delayed, reordered or duplicated.
  *
- * <p>All methods are called on the node's loop and must return quickly. An exception from them stops the node.
+ * <p>All methods are called on the node's event loop and must return quickly. An exception from them stops the node.
  */
 public interface HeartbeatNotes {
-    /** The maximum size of a note in bytes. */
+    /** The maximum number of bytes that can be attached to a heartbeat or its reply. */
     int MOST_BYTES = 1024;
 
-    /** An implementation that sends no notes and ignores received ones. */
+    /** An implementation that attaches nothing to heartbeats, and ignores what other nodes attach. */
     HeartbeatNotes NONE = new HeartbeatNotes() {
         @Override
         public byte @Nullable [] forFollower(long follower) {
@@ -28,18 +28,18 @@ public interface HeartbeatNotes {
         public void received(long from, byte[] note) {}
     };
 
-    /** Returns the note that this leader sends with a heartbeat to a follower, or null for none. */
+    /** Returns the bytes that this leader attaches to its heartbeat to a follower, or null for none. */
     byte @Nullable [] forFollower(long follower);
 
-    /** Returns the note that this follower sends with its reply to a leader's heartbeat, or null for none. */
+    /** Returns the bytes that this follower attaches to its reply to a leader's heartbeat, or null for none. */
     byte @Nullable [] forLeader(long leader);
 
-    /** Called when a note arrives from another node. */
+    /** Called with the bytes that another node attached to a heartbeat or to a heartbeat reply. */
     void received(long from, byte[] note);
 
     /**
-     * Returns the highest index that the received notes show to be committed; the default is 0. A follower that waits
-     * for a snapshot has no other way to learn that it is behind, and therefore not ready.
+     * Returns the highest commit index found in the data passed to {@link #received}; the default is 0. A follower that
+     * waits for a snapshot gets no appends, so only this tells it that it is behind and not ready for requests.
      */
     default long knownCommit() {
         return 0;

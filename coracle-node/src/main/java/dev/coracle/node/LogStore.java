@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The durable Raft log. Several appends can share one sync. Appended entries replace all existing entries from their
  * first index on. After recovery, only the storage writer's thread calls the store, unless a method says otherwise;
- * {@link #housekeeping} runs as a separate agent.
+ * {@link #housekeeping} runs as a separate background worker.
  *
  * <p>Invariant: a crash never loses or changes data that was synced. Of the appends since the last sync, any prefix may
  * survive.
@@ -27,18 +27,18 @@ public interface LogStore extends AutoCloseable {
     record Recovered(HardState hardState, SnapshotMetadata snapshot, List<EntryId> terms, long lastIndex) {}
 
     /**
-     * Returns the contents of a group's log as found at opening. Called once for each group, before its first append,
-     * so the store need not keep the result.
+     * Returns what a Raft group's log contained when this store was opened. Called once for each group, before its
+     * first append, so the store need not keep the result.
      */
     Recovered recover(long group);
 
     /**
-     * Returns the terms of the whole recovered log, including entries that the snapshot covers but that can still be
-     * {@linkplain #read read}. The list starts with the id of the entry before the first readable one, followed by the
-     * id of the first entry of each later term.
+     * Returns the terms of all entries that can be {@linkplain #read read} after recovery, even entries that the
+     * snapshot covers. The list starts with the id of the entry before the first readable one, followed by the id of
+     * the first entry of each later term.
      *
-     * <p>A leader sends these entries, instead of the snapshot, to a member that is only slightly behind. They must
-     * reach the snapshot without a gap, so they exclude entries that a received snapshot has replaced.
+     * <p>A leader sends these entries, instead of the snapshot, to a member that is only slightly behind. There must be
+     * no gap between them and the snapshot, so entries replaced by a leader's snapshot are left out.
      *
      * <p>Called after {@link #recover}, before the group's first append.
      *
@@ -50,7 +50,7 @@ public interface LogStore extends AutoCloseable {
 
     /**
      * Reads synced entries from the range [low, high). Returns as many as fit into {@code maxSize} bytes by
-     * {@link Entry#encodedSize}, but at least one. Returns none if the entries have been released or replaced. Any
+     * {@link Entry#encodedSize}, but at least one. Returns none if the entries have been deleted or replaced. Any
      * thread may call this, even during an append.
      *
      * @throws StorageException if the disk fails or the stored data is damaged
@@ -58,8 +58,8 @@ public interface LogStore extends AutoCloseable {
     List<Entry> read(long group, long low, long high, long maxSize) throws StorageException;
 
     /**
-     * Returns the lowest index, at least {@code low}, such that the entries from that index up to {@code high} fit into
-     * about {@code bytes} bytes on disk. Any thread may call this.
+     * Returns the first index of the longest suffix of [low, high) that takes at most about {@code bytes} bytes on
+     * disk. Any thread may call this.
      */
     long lowestWithin(long group, long low, long high, long bytes);
 
@@ -84,8 +84,8 @@ public interface LogStore extends AutoCloseable {
     void append(long group, HardState hardState, List<Entry> entries) throws StorageException;
 
     /**
-     * Appends the record of a snapshot whose data is already durable. The record is not durable until {@link #sync} is
-     * called.
+     * Appends a record with a snapshot's metadata to the log. The snapshot's data must already be durable. The record
+     * is not durable until {@link #sync} is called.
      *
      * <p>NB: if the log has no entry with the snapshot's index and term, the snapshot comes from a leader and replaces
      * the log. If recovery later starts from this snapshot, it must discard all entries appended before the record,
@@ -95,9 +95,9 @@ public interface LogStore extends AutoCloseable {
     void appendSnapshot(long group, SnapshotMetadata snapshot) throws StorageException;
 
     /**
-     * Makes all appended data durable, with one exception. Trailing hard states that only raise the commit index may
-     * wait for the next sync, because Raft treats the commit index as volatile (Figure 2). A hard state that commits a
-     * snapshot for the first time must not wait, because a received snapshot is valid only once it is committed.
+     * Makes all appended data durable, with one exception. If the last appends only raised the commit index, they may
+     * wait for the next sync, because Raft treats that index as volatile (Figure 2). They must not wait if the commit
+     * index has just reached a snapshot, because recovery ignores a snapshot beyond the stored commit index.
      */
     void sync() throws StorageException;
 
@@ -111,8 +111,8 @@ public interface LogStore extends AutoCloseable {
     }
 
     /**
-     * Returns the maximum size of an entry's data and context together. {@link #append} refuses a larger entry, which
-     * would stop the node, so the node accepts no larger proposals.
+     * Returns the maximum size of an entry's data and {@linkplain Entry#context context bytes} together.
+     * {@link #append} refuses a larger entry, which would stop the node, so the node accepts no larger proposals.
      */
     int maxEntryBytes();
 
@@ -130,7 +130,10 @@ public interface LogStore extends AutoCloseable {
         }
     }
 
-    /** Allows the store to delete the entries up to {@code index}. A durable snapshot record must cover them. */
+    /**
+     * Allows the store to delete the entries up to {@code index}. They must be covered by a snapshot whose metadata is
+     * durable in this log.
+     */
     void release(long group, long index) throws StorageException;
 
     /**
@@ -160,8 +163,8 @@ public interface LogStore extends AutoCloseable {
     long syncs();
 
     /**
-     * Returns the agent that does the store's background work, such as preparing the next segment file and deleting old
-     * ones.
+     * Returns the worker that does the store's background work, such as preparing the next segment file and deleting
+     * old ones.
      */
     Agent housekeeping();
 

@@ -22,12 +22,14 @@ import org.jspecify.annotations.Nullable;
  * <p>{@link #append} takes effect at once, and {@link #sync} does nothing. After a node has stopped, a second node may
  * be started on the same store, and {@link #recover} gives it the stored state.
  *
- * <p>The store holds all entries that have not been released, and {@link #bytes} reports their size. At its size limit
+ * <p>The store holds all entries that have not been compacted, and {@link #bytes} reports their size. At its size limit
  * it refuses more entries, like a full disk. The limit must be well above what a node keeps: the entries since its last
  * snapshot and some entries before that snapshot, each up to {@link NodeConfig.Builder#snapshotBytes}.
  */
 public final class MemoryLogStore implements LogStore {
-    /** The store keeps one part in this many of its capacity in reserve, for proposals that were already accepted. */
+    /**
+     * The capacity divided by this number is kept in reserve, so that proposals that were already accepted still fit.
+     */
     private static final int RESERVE_DIVISOR = 4;
 
     private static final int MAX_ENTRY_BYTES = 16 << 20;
@@ -36,7 +38,8 @@ public final class MemoryLogStore implements LogStore {
     private static final int ENTRY_OVERHEAD_BYTES = 64;
 
     /**
-     * The entries that follow a base, which is the start of the log, the last released entry, or a received snapshot.
+     * A sequence of log entries and their terms. It starts at the beginning of the log, at the point of the last
+     * compaction, or after a snapshot from the leader.
      */
     private static final class History {
         private final TermIndex terms;
@@ -74,7 +77,8 @@ public final class MemoryLogStore implements LogStore {
         private History history = new History(SnapshotMetadata.EMPTY);
 
         /**
-         * The previous entries, while the received snapshot that replaces them is not yet committed; otherwise null.
+         * The old entries that a leader's snapshot has replaced. They are kept until the commit index reaches that
+         * snapshot; otherwise this is null.
          */
         private @Nullable History replaced;
     }
@@ -87,7 +91,7 @@ public final class MemoryLogStore implements LogStore {
     /**
      * Creates an empty store.
      *
-     * @param snapshots the store of the snapshots to which the log's snapshot records refer
+     * @param snapshots the store that holds the data of this log's snapshots
      * @param maxBytes the maximum size of the entries of all groups together
      */
     public MemoryLogStore(MemorySnapshotStore snapshots, long maxBytes) {
@@ -210,7 +214,7 @@ public final class MemoryLogStore implements LogStore {
         }
     }
 
-    /** Restores the entries that a received snapshot replaced, if that snapshot was never committed. */
+    /** Restores the entries that a leader's snapshot replaced, if the commit index never reached that snapshot. */
     private void undoUncommittedSnapshot(Log log) {
         if (log.replaced != null) {
             bytes.addAndGet(-log.history.bytesFrom(0));

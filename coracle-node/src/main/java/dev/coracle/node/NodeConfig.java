@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Sizes are in bytes. Times are in nanoseconds or ticks, as their names say.
  */
 public final class NodeConfig implements Cloneable {
-    // NB: nothing clones a NodeConfig. It implements Cloneable because released versions do.
+    // NB: nothing clones a NodeConfig. It implements Cloneable only to stay compatible with earlier releases.
     final NodeSettings settings;
 
     private NodeConfig(NodeSettings settings) {
@@ -120,10 +120,10 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
-         * Sets whether followers start an election at once when the transport reports that their leader
-         * {@linkplain Transport.Inbound#connectionRefused refuses connections}. This needs {@link #preVote} and
+         * Sets whether followers start an election at once when the transport reports that their leader {@linkplain
+         * Transport.Inbound#connectionRefused refuses connections}. This needs {@link #preVote} and
          * {@link #checkQuorum}, and has no effect while {@link RaftNode#leaseRead} is in use. The leader adds one byte
-         * to the context of its heartbeats, which peers without this option return unread. The default is false.
+         * to the context of its heartbeats, which does not affect peers without this option. The default is false.
          */
         public Builder fastFailover(boolean value) {
             settings.fastFailover = value;
@@ -191,8 +191,8 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
-         * Sets the capacity of the queue in which requests wait for the node's loop. It must be at least 2, and is
-         * rounded up to a power of two. The default is 65,536.
+         * Sets the capacity of the queue in which requests wait for the node's event loop. It must be at least 2, and
+         * is rounded up to a power of two. The default is 65,536.
          */
         public Builder requestCapacity(int value) {
             settings.requestCapacity = value;
@@ -210,8 +210,8 @@ public final class NodeConfig implements Cloneable {
 
         /**
          * Sets this node's election priority; see {@link dev.coracle.raft.RaftConfig.Builder#priority}. The priority is
-         * ignored in a leadership transfer, against a candidate whose log ends in a later term, and while this node is
-         * unfit to lead. The default is 0.
+         * ignored during a leadership transfer, and while this node's disk or state machine is faulty. It is also
+         * ignored if a candidate's log ends in a later term than this node's. The default is 0.
          */
         public Builder priority(long value) {
             settings.priority = value;
@@ -219,8 +219,8 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
-         * Sets the capacity of the queue in which received messages wait for the node's loop. It must be at least 2,
-         * and is rounded up to a power of two. The default is 65,536.
+         * Sets the capacity of the queue in which received messages wait for the node's event loop. It must be at least
+         * 2, and is rounded up to a power of two. The default is 65,536.
          */
         public Builder inboundCapacity(int value) {
             settings.inboundCapacity = value;
@@ -228,8 +228,8 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
-         * Sets the maximum size of the received messages that wait for the node's loop. A single message is always
-         * allowed. The size must be positive; the default is 64 MiB.
+         * Sets the maximum size of the received messages that wait for the node's event loop. A single message is
+         * always allowed. The size must be positive; the default is 64 MiB.
          */
         public Builder maxInboundBytes(long value) {
             settings.maxInboundBytes = value;
@@ -300,13 +300,13 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
-         * Sets how many entries before a snapshot stay in the log for followers that are slightly behind. They never
-         * take more than about {@link #snapshotBytes} on disk. The number must not be negative; the default is 5,000.
+         * Sets how many entries before a snapshot stay in the log for followers that are slightly behind. Their size on
+         * disk is also limited to about {@link #snapshotBytes}. The number must not be negative; the default is 5,000.
          *
          * <p>When a follower is sent a snapshot, the entries after that snapshot also stay until the follower has
-         * caught up, as long as they are smaller than the log's {@linkplain LogStore#spareBytes remaining room}. If the
-         * follower's lag does not shrink for 30 election timeouts after the transfer, at most eight times
-         * {@link #snapshotBytes} are kept for it.
+         * caught up. Their size is limited to the log's {@linkplain LogStore#spareBytes remaining room}. If the
+         * follower's lag does not shrink for 30 election timeouts after the transfer, the limit drops to eight times
+         * {@link #snapshotBytes}.
          */
         public Builder catchUpEntries(int value) {
             settings.catchUpEntries = value;
@@ -328,9 +328,9 @@ public final class NodeConfig implements Cloneable {
 
         /**
          * Lowers the node's memory limits to suit a heap of this size: {@link #logCacheBytes} to a sixteenth of the
-         * heap, and {@link #maxInboundBytes} and {@link #maxInflightBytes} to an eighth each. The log cache keeps room
-         * for one message of {@link #maxSizePerMessage}, and the other two limits for two. No limit is raised. Call
-         * this method after setting those four values. A size of 0 stands for an unknown heap, and changes nothing.
+         * heap, and {@link #maxInboundBytes} and {@link #maxInflightBytes} to an eighth each. The cache is not lowered
+         * below {@link #maxSizePerMessage}, and the other two limits not below twice that size. No limit is raised.
+         * Call this method after the setters named here. A size of 0 stands for an unknown heap, and changes nothing.
          */
         public Builder heapBytes(long value) {
             if (value > 0) {
@@ -352,13 +352,13 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
-         * Sets whether snapshots are checkpoints of a state machine on disk, which are cheap to take but expensive to
-         * send. The default is false.
+         * Declares that the state machine keeps its data on disk, and that its snapshots are checkpoints of those
+         * files. Such snapshots are cheap to take but expensive to send. The default is false.
          *
-         * <p>With checkpoints, a leader keeps the entries that a member lacks, as long as they are smaller than both
-         * the state and the log's {@linkplain LogStore#spareBytes remaining room}. Three defaults also change:
-         * {@link #snapshotEntries} is 250,000, {@link #keptSnapshots} is 1, and {@link #catchUpEntries} is limited only
-         * by {@link #snapshotBytes}.
+         * <p>With checkpoints, a leader keeps the entries that a member lacks, instead of sending it a snapshot. The
+         * entries must be smaller than the state, and than the log's {@linkplain LogStore#spareBytes remaining room}.
+         * Three defaults also change: {@link #snapshotEntries} is 250,000, {@link #keptSnapshots} is 1, and
+         * {@link #catchUpEntries} is limited only by {@link #snapshotBytes}.
          */
         public Builder checkpoints(boolean value) {
             settings.checkpoints = value;
@@ -376,10 +376,10 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
-         * Sets the configuration that holds before the first log entry, which is how raft-rs clusters start. Use it for
-         * such clusters instead of {@link #bootstrap}, which writes entries that raft-rs members do not have. The log
-         * does not store this configuration, so each initial member must be given the same one at every start. By
-         * default there is none.
+         * Sets the membership that is in effect before the first log entry. Clusters of raft-rs, a Rust implementation
+         * of Raft, start that way. Use this method for such clusters instead of {@link #bootstrap}, which writes
+         * entries that raft-rs members do not have. The log does not store this configuration, so each initial member
+         * must be given the same one at every start. By default there is none.
          */
         public Builder initialConfiguration(ConfState value) {
             settings.initialConfiguration = value;
@@ -387,10 +387,10 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
-         * Sets the node that leads a new cluster in term 1 without an election, like the leader in a raftify cluster's
-         * peer list. This node acts as if it had voted for that leader, and votes for no other node in term 1. The
-         * value must be given at every start, and must not be this node's own id. The default, {@link RawNode#NONE},
-         * means that the first leader is elected.
+         * Sets the node that leads a new cluster in term 1 without an election, as clusters of the raftify library do.
+         * This node acts as if it had voted for that leader, and votes for no other node in term 1. The value must be
+         * given at every start, and must not be this node's own id. The default, {@link RawNode#NONE}, means that the
+         * first leader is elected.
          */
         public Builder firstLeader(long value) {
             settings.firstLeader = value;
@@ -407,7 +407,7 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
-         * Sets the observer of the Raft core's events, which is called on the node's loop. The default is
+         * Sets the observer of the Raft core's events, which is called on the node's event loop. The default is
          * {@link RaftObserver#NONE}.
          */
         public Builder observer(RaftObserver value) {
@@ -427,9 +427,10 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
-         * Enables {@link RaftNode#leaseRead}. Pass the clock whose time is given to {@link Agent#doWork}. All members
-         * then need a clock and equal tick settings, and no member's clock may run more than a third faster than
-         * another's. With null, the default, {@code leaseRead} behaves like {@link RaftNode#read}.
+         * Sets the clock for leader leases, which enables {@link RaftNode#leaseRead}. It must be the same clock that
+         * supplies the time for {@link Agent#doWork}. All members then need a clock and equal tick settings, and no
+         * member's clock may run more than a third faster than another's. With null, the default, {@code leaseRead}
+         * behaves like {@link RaftNode#read}.
          */
         public Builder clock(@Nullable Clock value) {
             settings.clock = value;
@@ -437,8 +438,8 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
-         * Sets the source and receiver of the notes that are sent with heartbeats. The default is
-         * {@link HeartbeatNotes#NONE}.
+         * Sets the callbacks through which an application attaches its own data to heartbeats, and receives such data.
+         * The default is {@link HeartbeatNotes#NONE}.
          */
         public Builder heartbeatNotes(HeartbeatNotes value) {
             settings.heartbeatNotes = value;

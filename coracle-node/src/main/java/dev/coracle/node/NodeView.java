@@ -4,8 +4,8 @@ import dev.coracle.raft.ConfState;
 import dev.coracle.raft.RoleName;
 
 /**
- * A summary of a node's state that is cheap to read, for example for metrics. The node's loop updates it after each
- * turn.
+ * A summary of a node's state that is cheap to read, for example for metrics. The node's event loop updates it after
+ * each iteration.
  *
  * @param leader the id of the leader, or {@link dev.coracle.raft.RawNode#NONE}
  * @param applied the last index that the state machine has reported as applied

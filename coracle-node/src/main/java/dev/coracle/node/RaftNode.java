@@ -41,12 +41,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A durable member of a Raft cluster. It connects the Raft core to a log store, a snapshot store, a transport and a
- * state machine, which the caller provides. The node has no threads: the caller runs its {@link #agents}, each on one
- * thread at a time.
+ * state machine, which the caller provides. The node has no threads: the caller runs its workers (see {@link #agents}),
+ * each on one thread at a time.
  *
- * <p>Any thread may submit requests, and doing so never blocks. As long as the agents are run, every request ends with
- * exactly one call of its {@link Reply}, at the latest when its deadline has passed. Deadlines use the clock whose time
- * is given to {@link Agent#doWork}.
+ * <p>Any thread may submit requests, and doing so never blocks. As long as the workers are run, every request ends with
+ * exactly one call of its {@link Reply}, at the latest when its deadline has passed. Deadlines use the same clock as
+ * {@link Agent#doWork}.
  *
  * <p>Only the leader accepts proposals, configuration changes and leadership transfers. They wait while no leader is
  * known, and fail with the leader's id if another node leads.
@@ -80,7 +80,8 @@ public final class RaftNode implements AutoCloseable {
     };
 
     /**
-     * Recovers a node from its log. The state machine is restored later, when the agents are run.
+     * Recovers a node from its log. The state machine is restored later, when the caller runs the node's
+     * {@link #agents}.
      *
      * @param transport carries the node's messages; the caller starts it with {@link #inbound} and closes it
      * @throws Check.BrokenInvariantException if the log's contents are inconsistent
@@ -203,9 +204,9 @@ public final class RaftNode implements AutoCloseable {
     }
 
     /**
-     * Returns the agents that do the node's work: the loop, the storage writer, the applier, the snapshot writer, the
-     * entry reader and the log's housekeeping. They may run on separate threads or share one. Keep running them briefly
-     * after {@link #close}, so that they can fail the unfinished requests.
+     * Returns the workers that the caller must run for this node: the event loop, the storage writer, the applier, the
+     * snapshot writer, the entry reader and the log's housekeeping. They may run on separate threads or share one. Keep
+     * running them briefly after {@link #close}, so that they can fail the unfinished requests.
      */
     public List<Agent> agents() {
         return List.of(loop, storageWriter, applier, snapshotWriter, entryReader, housekeeping);
@@ -222,7 +223,7 @@ public final class RaftNode implements AutoCloseable {
     }
 
     /**
-     * Proposes a command. The reply receives the result that this node's state machine returned for it.
+     * Proposes a command. {@code reply} receives the result that this node's state machine returned for it.
      *
      * @param data the command, at least one byte; the caller must not modify it afterwards
      * @throws IllegalArgumentException if {@code data} is empty
@@ -232,11 +233,11 @@ public final class RaftNode implements AutoCloseable {
     }
 
     /**
-     * Proposes a command with an entry context. The reply receives the result that this node's state machine returned
-     * for it.
+     * Proposes a command with a context, which is extra data stored in its log entry. The reply receives the result
+     * that this node's state machine returned for it.
      *
      * @param data the command, at least one byte; the caller must not modify it afterwards
-     * @param context the entry's context, which only raft-rs's dialect supports, or null
+     * @param context the extra data, or null; only the entry format of raft-rs supports it
      * @throws IllegalArgumentException if {@code data} is empty
      */
     public void propose(byte[] data, byte @Nullable [] context, long deadlineNanos, Reply<@Nullable Object> reply) {
@@ -273,8 +274,8 @@ public final class RaftNode implements AutoCloseable {
     }
 
     /**
-     * Tells whether a proposal is within {@code maxProposalBytes}, and fails the reply if not. A larger entry might not
-     * fit into a member's log.
+     * Tells whether a proposal is within {@code maxProposalBytes}, and reports a failure to {@code reply} if not. A
+     * larger entry might not fit into a member's log.
      */
     private boolean fits(String what, int bytes, Reply<?> reply) {
         if (bytes > settings.maxProposalBytes) {
@@ -296,10 +297,10 @@ public final class RaftNode implements AutoCloseable {
     }
 
     /**
-     * Proposes a configuration change with an entry context; see {@link #changeConfiguration(ConfChangeV2, long,
-     * Reply)}.
+     * Proposes a configuration change with a context, which is extra data stored in its log entry; see
+     * {@link #changeConfiguration(ConfChangeV2, long, Reply)}.
      *
-     * @param context the entry's context, which only raft-rs's dialect supports, or null
+     * @param context the extra data, or null; only the entry format of raft-rs supports it
      */
     public void changeConfiguration(
             ConfChangeV2 change, byte @Nullable [] context, long deadlineNanos, Reply<ConfState> reply) {
@@ -340,9 +341,9 @@ public final class RaftNode implements AutoCloseable {
     }
 
     /**
-     * Performs a linearizable read (thesis §6.4), on any member. The reply is called on the applier's thread with the
-     * last applied index. It may then read the state machine, which reflects every request that completed before this
-     * call.
+     * Performs a linearizable read (thesis §6.4), on any member. The reply is called on the thread that applies
+     * entries, with the last applied index. It may then read the state machine, which reflects every request that
+     * completed before this call.
      */
     public void read(long deadlineNanos, Reply<Long> reply) {
         submit(new Request.Read(true, false, deadlineNanos, reply));
@@ -361,8 +362,8 @@ public final class RaftNode implements AutoCloseable {
     }
 
     /**
-     * Reads this node's state, which may be stale. The reply is called on the applier's thread with the last applied
-     * index, and may then read the state machine.
+     * Reads this node's state, which may be stale. The reply is called on the thread that applies entries, with the
+     * last applied index, and may then read the state machine.
      */
     public void staleRead(long deadlineNanos, Reply<Long> reply) {
         submit(new Request.Read(false, false, deadlineNanos, reply));
@@ -370,7 +371,8 @@ public final class RaftNode implements AutoCloseable {
 
     /**
      * Reads this node's state once it has applied {@code index}, for example the index of an earlier proposal. The
-     * reply is called on the applier's thread with the last applied index, and may then read the state machine.
+     * reply is called on the thread that applies entries, with the last applied index, and may then read the state
+     * machine.
      */
     public void readAt(long index, long deadlineNanos, Reply<Long> reply) {
         submit(new Request.ReadAt(index, deadlineNanos, reply));
@@ -385,9 +387,11 @@ public final class RaftNode implements AutoCloseable {
     }
 
     /**
-     * Starts an election, unless this node already leads or cannot be elected. With a {@link NodeConfig.Builder#clock}
-     * and check-quorum, the node does not campaign within an election timeout of a restart or of a leader's last
-     * message, because a lease may depend on that. The reply receives false in that case, and true otherwise.
+     * Starts an election, unless this node already leads or cannot be elected.
+     *
+     * <p>If leader leases are enabled (by {@link NodeConfig.Builder#clock} and check-quorum), an early election could
+     * break a lease. So the node does not campaign for one election timeout after it has restarted or heard from a
+     * leader. The reply receives false in that case, and true otherwise.
      */
     public void campaign(long deadlineNanos, Reply<Boolean> reply) {
         submit(new Request.Campaign(deadlineNanos, reply));
@@ -395,9 +399,10 @@ public final class RaftNode implements AutoCloseable {
 
     /**
      * Makes a follower forget its leader until it hears from that leader again, so that the follower can vote for
-     * another node at once. Use this when the leader is known to be gone. With a {@link NodeConfig.Builder#clock} and
-     * check-quorum, the follower still withholds its vote for an election timeout after the leader's last message,
-     * because a lease may depend on that. The reply receives whether there was a leader to forget.
+     * another node at once. Use this when the leader is known to be gone. If leader leases are enabled (by
+     * {@link NodeConfig.Builder#clock} and check-quorum), the follower still withholds its vote for an election timeout
+     * after the leader's last message, because a lease may depend on that. The reply receives whether there was a
+     * leader to forget.
      */
     public void forgetLeader(long deadlineNanos, Reply<Boolean> reply) {
         submit(new Request.ForgetLeader(deadlineNanos, reply));
@@ -433,8 +438,8 @@ public final class RaftNode implements AutoCloseable {
     }
 
     /**
-     * Returns a summary of the node's state as of the last turn of its loop. The call is cheap, and any thread may make
-     * it.
+     * Returns a summary of the node's state as its event loop last published it. The call is cheap, and any thread may
+     * make it.
      */
     public NodeView view() {
         return loop.view();
@@ -472,9 +477,9 @@ public final class RaftNode implements AutoCloseable {
     }
 
     /**
-     * Stops the node. The next turn of its loop fails all unfinished requests, and later requests fail at once. The
-     * log, the snapshot store and the transport stay open; the caller closes them after it has stopped running the
-     * agents.
+     * Stops the node. Its event loop then fails all unfinished requests, and later requests fail at once. The log, the
+     * snapshot store and the transport stay open; the caller closes them after it has stopped running the node's
+     * {@link #agents}.
      */
     @Override
     public void close() {
@@ -483,9 +488,7 @@ public final class RaftNode implements AutoCloseable {
         snapshotWriter.wake();
     }
 
-    /**
-     * Wraps the log store's housekeeping agent, so that an exception from it stops the node as with the other agents.
-     */
+    /** Wraps the log store's background worker, so that any exception from it stops the node. */
     private static final class Housekeeping extends NodeAgent {
         private final Agent agent;
 

@@ -4,8 +4,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The callback that receives the outcome of a request. The node calls exactly one of its methods, exactly once. The
- * call is made on one of the node's threads, or on the submitting thread if the request is refused immediately. A reply
- * must return quickly and must not throw; an exception from it is logged and ignored.
+ * call is made on one of the node's threads, or on the submitting thread if the request is refused immediately. The
+ * callback must return quickly and must not throw; an exception from it is logged and ignored.
  *
  * @param <T> the type of a successful request's result
  */

@@ -65,20 +65,21 @@ public interface SnapshotStore {
     List<EntryId> list(long group) throws StorageException;
 
     /**
-     * Deletes old snapshots. Among those that are not newer than {@code newest}, only the newest {@code keep} remain.
-     * Open readers of a deleted snapshot can continue.
+     * Deletes old snapshots. Snapshots newer than {@code newest} are left alone. Of the others, the latest {@code keep}
+     * remain. Open readers of a deleted snapshot can continue.
      */
     void purge(long group, EntryId newest, int keep) throws StorageException;
 
     /**
-     * Deletes a snapshot that is not recorded in the log, if it exists. Open readers can continue. The default does
-     * nothing, so the snapshot stays until it is purged.
+     * Deletes a snapshot, if it exists. Called for snapshots that were stored but never used. Open readers can
+     * continue. The default does nothing, so the snapshot stays until it is purged.
      */
     default void delete(long group, EntryId id) throws StorageException {}
 
     /**
-     * Tells whether, since the last call, the store refused a snapshot for lack of space that a new local snapshot
-     * would free. The node then takes a new snapshot. The node's loop calls this, so it must not block.
+     * Tells whether the store wants this node to take a new snapshot in order to free disk space. That is so if, since
+     * the last call, the store had no room for a snapshot, and replacing the current one would make room. The node's
+     * event loop calls this, so it must not block.
      */
     default boolean takeDemandForRoom(long group) {
         return false;

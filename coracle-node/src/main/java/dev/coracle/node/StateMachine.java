@@ -9,27 +9,32 @@ import java.io.OutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicated state, to which the node applies committed entries as bytes. One thread, the applier's, calls it in
- * log order, which is the same on every node. An exception from {@code apply} or {@code restore} stops the node,
- * because its state could otherwise diverge from the other nodes.
+ * The application's replicated state. A single thread passes it the data of committed entries in log order, which is
+ * the same on every node. An exception from {@code apply} or {@code restore} stops the node, because its state could
+ * otherwise diverge from the other nodes.
  */
 public interface StateMachine {
-    /** A view of the state as of one log index, which can be written out while later entries are applied. */
+    /**
+     * An unchanging view of the state as of one log index, which can be written out while later entries are applied.
+     */
     interface PinnedSnapshot extends AutoCloseable {
-        /** Writes the pinned state to a snapshot. Called once, and not on the applier's thread. */
+        /**
+         * Writes this unchanging view of the state to {@code out}. Called once, and not on the thread that applies
+         * entries.
+         */
         void writeTo(OutputStream out) throws IOException;
 
         /**
-         * Returns the size of the files that this snapshot has copied in addition to its data stream. Called after
-         * {@link #writeTo}.
+         * Returns the total size of any files that were copied for this snapshot, not counting the bytes written to the
+         * stream. Called after {@link #writeTo}.
          */
         default long copiedBytes() {
             return 0;
         }
 
         /**
-         * Releases the pinned state. Called by the thread that wrote the snapshot, even if writing failed or never
-         * began.
+         * Frees the resources that this view of the state holds. Called by the thread that wrote the snapshot, even if
+         * writing failed or never began.
          */
         @Override
         void close();
@@ -48,9 +53,9 @@ public interface StateMachine {
     Object apply(long index, long term, byte[] data);
 
     /**
-     * Applies a committed entry that carries data and possibly a context. The node calls only this overload. The
-     * default ignores the context and calls {@link #apply(long, long, byte[])}. The context is null if the entry has
-     * none, which is always so in etcd's dialect.
+     * Applies a committed entry that carries data and possibly a context, which is extra data from the proposer. The
+     * node calls only this overload. The default ignores the context and calls {@link #apply(long, long, byte[])}. The
+     * context is null if the entry has none, which is always so in etcd's entry format.
      */
     default @Nullable Object apply(long index, long term, byte[] data, byte @Nullable [] context) {
         return apply(index, term, data);
@@ -61,8 +66,8 @@ public interface StateMachine {
 
     /**
      * Asks whether a snapshot may be taken now. If the result is true, as by default, {@link #snapshot} is called next
-     * unless the node stops. If it is false, the node asks again later. The loop's thread calls this, so it must be
-     * thread-safe and must not block.
+     * unless the node stops. If it is false, the node asks again later. The event loop's thread calls this, so it must
+     * be thread-safe and must not block.
      */
     default boolean reserveSnapshot() {
         return true;
@@ -80,19 +85,21 @@ public interface StateMachine {
     }
 
     /**
-     * Returns the size of the files that belong to the last written or restored snapshot, in addition to its data
-     * stream. The loop's thread calls this, so it must be thread-safe and must not block.
+     * Returns the total size of any separate files that belong to the snapshot last written or restored. The snapshot's
+     * data stream is not counted. The event loop's thread calls this, so it must be thread-safe and must not block.
      */
     default long snapshotFileBytes() {
         return 0;
     }
 
     /**
-     * Returns why no snapshot, not even a new one, could be sent to another member, or null if there is no such fault.
-     * The loop's thread calls this, so it must be thread-safe and must not block.
+     * Describes a fault that prevents sending snapshots to other members, or returns null if there is none. Report only
+     * faults that taking a new snapshot would not cure. The event loop's thread calls this, so it must be thread-safe
+     * and must not block.
      *
-     * <p>While there is a fault, the node reports the text as a warning, and avoids leadership if it can. It does not
-     * replace its newest snapshot after a failed transfer, and a snapshot request that would reuse that snapshot fails.
+     * <p>While there is a fault, the node reports the text as a warning, and avoids leadership if it can. A failed
+     * transfer does not make it take a new snapshot. A snapshot request fails if nothing was applied since the last
+     * snapshot.
      */
     default @Nullable String snapshotFault() {
         return null;
@@ -104,6 +111,8 @@ public interface StateMachine {
      */
     void restore(SnapshotMetadata metadata, InputStream data) throws IOException;
 
-    /** Called once after the node has stopped, as the applier's last call. It must not throw. */
+    /**
+     * Called once after the node has stopped, as the last call from the thread that applies entries. It must not throw.
+     */
     default void end() {}
 }

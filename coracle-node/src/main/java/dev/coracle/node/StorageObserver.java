@@ -5,8 +5,8 @@ package dev.coracle.node;
  * does nothing by default.
  *
  * <p>Each method is called on the thread that did the work, so several calls may run concurrently. An implementation
- * must return quickly and must not throw. An exception stops a plain {@link RaftNode}, whereas the framework catches
- * and logs it. The node allocates nothing for these calls.
+ * must return quickly and must not throw. An exception stops a {@link RaftNode} that is used directly; the higher-level
+ * {@code Raft} API logs it instead. The node allocates nothing for these calls.
  *
  * <p>Durations are in nanoseconds, measured by the {@link Clock} that was configured with the observer. Sizes are in
  * bytes.
@@ -117,8 +117,8 @@ public interface StorageObserver {
     default void onSnapshotReceived(long from) {}
 
     /**
-     * Called on the leader when a member has acknowledged a timed append. Only one append to each member is timed at
-     * once.
+     * Called on the leader when a member has acknowledged an append whose round trip was measured. For each member,
+     * only one append is measured at a time.
      *
      * @param nanos the round-trip time, including the member's sync
      */
@@ -128,8 +128,8 @@ public interface StorageObserver {
     default void onSendFailed(long to) {}
 
     /**
-     * Called on the leader when a member becomes {@linkplain Vitals#silentPeers silent}, or answers again. The tracking
-     * restarts in each term.
+     * Called on the leader when a member has {@linkplain Vitals#silentPeers not answered} for two election timeouts,
+     * and when it answers again. The tracking restarts in each term.
      */
     default void onPeerSilent(long peer, boolean silent) {}
 }

@@ -40,7 +40,10 @@ public interface Transport extends AutoCloseable {
             return count;
         }
 
-        /** Delivers a note that a peer sent with {@link Transport#sendNote}. The node may drop the note. */
+        /**
+         * Delivers the application data that a peer attached to a heartbeat with {@link Transport#sendNote}. The node
+         * may drop it.
+         */
         default void offerNote(long group, long from, byte[] note) {}
 
         /** Reports that messages to a peer could not be delivered. */
@@ -60,25 +63,25 @@ public interface Transport extends AutoCloseable {
     /** Starts delivering received messages to {@code inbound}. Called once. */
     void start(Inbound inbound);
 
-    /** Queues a message for its receiver. Only the node's loop calls this. */
+    /** Queues a message for its receiver. Only the node's event loop calls this. */
     void send(long group, Message message);
 
     /**
-     * Queues a {@linkplain HeartbeatNotes heartbeat note}, to be sent to a peer with the next {@link #flush}. Like any
-     * message, a note may be lost. A transport whose protocol has no place for notes drops them. Only the node's loop
-     * calls this.
+     * Queues {@linkplain HeartbeatNotes application data that accompanies a heartbeat}, to be sent to a peer with the
+     * next {@link #flush}. Like any message, the data may be lost. A transport whose protocol cannot carry it drops it.
+     * Only the node's event loop calls this.
      */
     default void sendNote(long group, long peer, byte[] note) {}
 
     /**
      * Cancels all outgoing snapshot transfers and reports each as failed. The node no longer leads, so the receivers
-     * would ignore the snapshots. Only the node's loop calls this.
+     * would ignore the snapshots. Only the node's event loop calls this.
      */
     default void cancelSnapshots(long group) {}
 
     /**
-     * Sends everything that was queued since the last flush, as one batch for each peer. Only the node's loop calls
-     * this.
+     * Sends everything that was queued since the last flush, as one batch for each peer. Only the node's event loop
+     * calls this.
      */
     void flush();
 

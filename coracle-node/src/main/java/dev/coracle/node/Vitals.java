@@ -15,10 +15,10 @@ import java.util.List;
  * @param usableBytes the free space on the log's disk, or -1 if it is unknown
  */
 public record Vitals(List<Long> silentPeers, int toleratedFailures, Duration unappliedAge, long usableBytes) {
-    /** The placeholder for a node that does not report its vitals. */
+    /** The value used when a node does not report these health indicators. */
     public static final Vitals UNKNOWN = new Vitals(List.of(), -1, Duration.ZERO, -1);
 
-    /** Creates the vitals with an immutable copy of {@code silentPeers}. */
+    /** Creates an instance with an immutable copy of {@code silentPeers}. */
     public Vitals {
         silentPeers = List.copyOf(silentPeers);
     }

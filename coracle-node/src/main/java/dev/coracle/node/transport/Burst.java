@@ -13,25 +13,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets a batch of requests or replies share one flush. Normally each item is queued for the next stage and then
- * flushed, by waking a thread or writing to a socket. While a thread runs a burst, its flushes are deferred until the
- * burst ends.
+ * Lets a batch of requests or replies share one flush. A flush is whatever makes queued items move on, such as waking a
+ * thread or writing to a socket. Normally it follows each item. While a thread handles a batch inside {@link #run}, its
+ * flushes are deferred until the batch ends. An instance of this class stands for one such batch.
  *
  * <p>Application code runs between the items, and may be slow or block. A timer therefore runs any flush that has
  * waited for one to two milliseconds. All nodes in a process share the timer, whose thread ends when it is idle.
  */
 public final class Burst {
     /**
-     * An action that passes queued items to the next stage. It runs once even if it was deferred many times, and must
-     * not block.
+     * An action that makes queued items move on, for example by waking a thread or writing to a socket. It runs once
+     * even if it was deferred many times, and must not block.
      */
     public interface Flush {
-        /** Passes the queued items on. It may be called on any thread, including one that holds application locks. */
+        /**
+         * Sends the queued items, or wakes the thread that consumes them. It may be called on any thread, including one
+         * that holds application locks.
+         */
         void flush();
 
         /**
-         * Called instead of {@link #flush} at the end of a burst, when the thread is free to do more of the work
-         * itself.
+         * Called instead of {@link #flush} when the calling thread has finished its batch. The thread is then free, so
+         * it may process the queued items itself instead of waking another thread.
          */
         default void flushAtEnd() {
             flush();
@@ -44,24 +47,27 @@ public final class Burst {
 
     private static final ThreadLocal<@Nullable Burst> CURRENT = new ThreadLocal<>();
 
-    /** The bursts that have deferred flushes. */
+    /**
+     * The batches, on all threads, that currently hold back a flush. A timer runs their flushes if they wait too long.
+     */
     private static final Set<Burst> WAITING = ConcurrentHashMap.newKeySet();
 
     private static final ScheduledThreadPoolExecutor TIMER = newTimer();
 
     /**
-     * Whether a timer tick is scheduled. To avoid a missed tick, a burst reads this flag after it joins
-     * {@link #WAITING}, and the timer clears the flag before it checks whether that set is empty.
+     * Whether the timer is scheduled to run. To ensure that no deferred flush is overlooked, a thread first adds to
+     * {@link #WAITING} and then reads this flag. The timer first clears the flag and then checks that set.
      */
     private static final AtomicBoolean TICKING = new AtomicBoolean();
 
     /**
-     * Whether any burst has deferred a flush since the last timer tick. If so, the timer keeps ticking, which is
+     * Whether any thread has deferred a flush since the last timer tick. If so, the timer keeps ticking, which is
      * cheaper than restarting it.
      */
     private static volatile boolean busy;
 
-    // Guarded by this. The burst is in WAITING exactly while it has deferred flushes.
+    // The flushes that this batch holds back. Guarded by this. This object is in WAITING exactly while the set is not
+    // empty.
     private final Set<Flush> deferred = new LinkedHashSet<>();
 
     /** The number of timer ticks since the oldest waiting flush was deferred. */
@@ -77,8 +83,8 @@ public final class Burst {
     }
 
     /**
-     * Runs {@code work}, which handles a batch of {@code items} items, and then runs the flushes that it deferred.
-     * Nothing is deferred for a single item.
+     * Runs {@code work}, which handles {@code items} requests or replies. Flushes passed to {@link #defer} meanwhile
+     * are run once at the end. Nothing is deferred if there is only one item.
      */
     public static void run(int items, Runnable work) {
         if (items <= 1 || CURRENT.get() != null) {
@@ -96,8 +102,8 @@ public final class Burst {
     }
 
     /**
-     * Defers a flush until this thread's burst ends. Returns false if the flush cannot be deferred, for example outside
-     * a burst; the caller must then flush by itself.
+     * Defers a flush until this thread has finished the batch that it is handling in {@link #run}. Returns false if
+     * that is not possible, for example outside {@code run}; the caller must then flush by itself.
      */
     public static boolean defer(Flush flush) {
         Burst burst = CURRENT.get();
@@ -115,7 +121,7 @@ public final class Burst {
         }
     }
 
-    /** Adds a deferred flush, and returns whether the burst had none before. */
+    /** Adds a deferred flush, and returns true if no other flush was waiting. */
     private synchronized boolean add(Flush flush) {
         boolean first = deferred.isEmpty();
         deferred.add(flush);

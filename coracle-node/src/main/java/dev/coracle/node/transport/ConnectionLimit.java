@@ -9,25 +9,26 @@ import org.jspecify.annotations.Nullable;
 /**
  * Limits the number of connections to a listening port, and decides which ones to evict. Thread-safe.
  *
- * <p>All ports of a process together use about half of the otherwise free file descriptors. Clients get two thirds of a
- * port's limit. A cluster member cannot be recognized until its connection is accepted. So a full port keeps accepting,
- * and evicts a connection that has not been admitted as a client or a member.
+ * <p>All ports of a process together use about half of the otherwise free file descriptors. A connection is safe from
+ * eviction once it is admitted, that is, identified as a client's or a cluster member's and given room. Clients may use
+ * two thirds of a port's limit. A member cannot be identified until its connection is accepted, so a full port keeps
+ * accepting, and evicts a connection that is not admitted.
  */
 public final class ConnectionLimit implements AutoCloseable {
     /** The number of open ports. It is static because all ports share the file descriptors of the process. */
     private static final AtomicInteger OPEN_PORTS = new AtomicInteger();
 
     /**
-     * Connections of members may use a sixth of the limit, but at least this many. The next constant is the same
-     * minimum for connections that are not yet admitted.
+     * Cluster members may use a sixth of a port's connection limit, but never fewer connections than this. The next
+     * constant is the same minimum for connections that are not yet identified.
      */
     private static final int MIN_MEMBERS = 32;
 
     private static final int MIN_CANDIDATES = 8;
 
     /**
-     * Eviction needs at least this many unadmitted connections. With fewer, new connections would evict each other
-     * before any is admitted.
+     * A connection is evicted only if at least this many are not yet established as a client's or a member's. With
+     * fewer, new connections would evict each other before any could identify itself.
      */
     private static final int MIN_TO_EVICT = 3;
 
@@ -37,9 +38,9 @@ public final class ConnectionLimit implements AutoCloseable {
     private final IntSupplier freeFiles;
     private final AtomicInteger openPorts;
 
-    // Guarded by this. Each open connection is in exactly one set, oldest first. The first three sets hold the
-    // unadmitted connections, which may be evicted. The victim comes from the largest of the three, so that a flood of
-    // one kind does not displace the other kinds.
+    // Guarded by this. Each open connection is in exactly one of these sets, oldest first. Only connections in the
+    // first three may be evicted. The victim comes from the largest of the three, so that a flood of one kind does not
+    // displace the other kinds.
     private final Set<Place> silent = new LinkedHashSet<>();
     private final Set<Place> speaking = new LinkedHashSet<>();
     private final Set<Place> refused = new LinkedHashSet<>();
@@ -51,8 +52,8 @@ public final class ConnectionLimit implements AutoCloseable {
     private int usesUntilMeasurement;
 
     /**
-     * Creates the limit for a new port. The port keeps at most {@code maxConnections} connections, even if more file
-     * descriptors are free.
+     * Creates the connection limit for a new listening port. The port keeps at most {@code maxConnections} connections,
+     * even if more file descriptors are free.
      */
     public ConnectionLimit(int maxConnections) {
         this(maxConnections, OpenFiles::free, OPEN_PORTS);
@@ -104,12 +105,13 @@ public final class ConnectionLimit implements AutoCloseable {
     }
 
     /**
-     * Recomputes the limit from the number of free file descriptors. Counting them is expensive, so most calls do
-     * nothing.
+     * Recomputes this port's connection limit from the number of free file descriptors. Counting them is expensive, so
+     * most calls do nothing.
      */
     private void measure() {
         if (--usesUntilMeasurement < 0) {
-            // When all n ports are full, this formula gives each of them 1/(2n) of the descriptors.
+            // Divide by one more than the number of ports, so that full ports together leave half of the file
+            // descriptors free.
             long share = ((long) freeFiles.getAsInt() + held()) / (openPorts.get() + 1);
             limit = (int) Math.min(maxConnections, share);
             usesUntilMeasurement = limit / 16;
@@ -128,7 +130,10 @@ public final class ConnectionLimit implements AutoCloseable {
         return first.size() >= second.size() ? first : second;
     }
 
-    /** The slot of one accepted connection, through which the port reports the connection's progress. */
+    /**
+     * A handle for one accepted connection. The server uses it to report whether the connection belongs to a client or
+     * a cluster member, and when it closes.
+     */
     @SuppressWarnings("ReferenceEquality") // Each set represents a state, so sets are compared by identity.
     public final class Place {
         private final Runnable evict;
@@ -150,10 +155,11 @@ public final class ConnectionLimit implements AutoCloseable {
         }
 
         /**
-         * Admits the connection as a client's if there is room, which protects it from eviction. Returns whether the
-         * client's request should be served.
+         * Registers this as a client's connection if there is room for another client. It is then safe from eviction.
+         * Returns whether the client's request should be served.
          *
-         * @param essential whether the request is served even without room, like that of a node that wants to join
+         * @param essential whether the request is served even if there is no room, as a node's request to join the
+         *     cluster is
          */
         public boolean admitClient(boolean essential) {
             if (isAdmitted()) {
@@ -170,8 +176,8 @@ public final class ConnectionLimit implements AutoCloseable {
         }
 
         /**
-         * Admits the connection as a cluster member's if there is room, which protects it from eviction. A member is
-         * served either way.
+         * Registers this as a cluster member's connection if there is room for another one. It is then safe from
+         * eviction. A member's requests are served even if there is no room.
          */
         public void admitMember() {
             if (state != members) {

@@ -43,8 +43,8 @@ public final class DaemonThreads {
     }
 
     /**
-     * Creates a thread that does not refer to its creator's callers. Before Java 24, a new thread otherwise keeps the
-     * class loaders of all code on the creator's stack alive.
+     * Creates a thread without capturing the current access control context. Before Java 24, that context would keep
+     * the class loaders of all code on the current stack alive.
      */
     @SuppressWarnings("removal")
     private static Thread withoutCallers(PrivilegedAction<Thread> create) {

@@ -24,17 +24,17 @@ import org.jctools.queues.atomic.SpscAtomicArrayQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The agent that runs the state machine. It applies entries, restores snapshots, serves reads and pins the state for
- * snapshots, in the order in which the loop queued that work.
+ * The worker that runs the state machine. It applies entries, restores snapshots, serves reads, and captures the state
+ * for new snapshots. It does these tasks in the order in which the node's event loop queued them.
  */
 public final class Applier extends ApplicationAgent {
     /**
-     * After this many entries of a batch, their requests are answered. Even small commands may have large results, so
-     * holding those of a whole batch could fill the heap.
+     * The maximum number of results that are held back while a batch is applied, before their callers are answered.
+     * Even small commands may have large results, so holding the results of a whole batch could fill the heap.
      */
     private static final int MAX_HELD_RESULTS = 8;
 
-    /** The maximum number of work items that the applier handles before it wakes the loop. */
+    /** The maximum number of queued tasks to run before the event loop is woken to collect the finished ones. */
     private static final int TURN_LIMIT = 64;
 
     private final long group;
@@ -51,8 +51,8 @@ public final class Applier extends ApplicationAgent {
     private final ApplierActivity activity = new ApplierActivity();
 
     /**
-     * Whether the applier runs on a real thread. Only then are replies batched with {@link Burst}, whose timer cannot
-     * be simulated.
+     * Whether this applier runs on a real thread rather than in the simulator. Only then are replies sent in batches,
+     * because batching needs a real timer.
      */
     private boolean hasRealThread;
 
@@ -86,7 +86,7 @@ public final class Applier extends ApplicationAgent {
 
     /**
      * Enables the batching of replies, which needs a real timer. Called before a dedicated thread starts to run this
-     * agent.
+     * applier.
      */
     public void onRealThread() {
         hasRealThread = true;
@@ -109,8 +109,8 @@ public final class Applier extends ApplicationAgent {
             activity.leave();
             Check.that(finished.offer(next), "more work came back than was handed out");
             if (next instanceof ApplyWork.Pin pin && pin.pinned != null && lifecycle.hasStopped()) {
-                // The stopped loop may already have drained its queue for the last time, so release the pinned state
-                // here.
+                // The node has stopped, so its event loop may never collect this result. Close the state machine's
+                // snapshot view here, or it would leak.
                 pin.pinned.drop();
             }
             count++;

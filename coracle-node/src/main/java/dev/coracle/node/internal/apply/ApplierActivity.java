@@ -5,11 +5,11 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks which state machine call the applier is making, so that the loop can detect and describe a hang. The applier
- * publishes it with ordered stores, which need no memory fence.
+ * Tracks which state machine call is in progress, so that the node's event loop can detect and describe a call that
+ * hangs. The applying thread publishes this with {@code lazySet}, which avoids the cost of a full memory fence.
  */
 public final class ApplierActivity {
-    /** The kinds of calls that the applier makes into application code. */
+    /** The kinds of calls into the application's state machine. */
     enum Step {
         BEGIN("opening the empty state at entry "),
         APPLY("applying entry "),
@@ -25,15 +25,15 @@ public final class ApplierActivity {
     }
 
     /**
-     * The number of state machine calls begun so far. Writing it publishes {@code step} and {@code index}, which do not
-     * change while a call hangs.
+     * The number of state machine calls begun so far. Writing it makes the fields {@code step} and {@code index}
+     * visible to other threads. Those fields do not change while a call hangs.
      */
     private final AtomicLong steps = new AtomicLong();
 
     private Step step = Step.APPLY;
     private long index;
 
-    /** The thread that is currently running the applier's work, or null. */
+    /** The thread that is currently calling the state machine, or null. */
     private final AtomicReference<@Nullable Thread> thread = new AtomicReference<>();
 
     void enter() {
@@ -54,14 +54,14 @@ public final class ApplierActivity {
         return steps.get();
     }
 
-    /** Describes the applier's current call and its log index, for a warning. */
+    /** Describes the state machine call in progress and its log index, for a warning. */
     public String describe() {
         return (thread.get() == null ? "waiting for its thread after entry " : step.text) + index;
     }
 
     /**
-     * Returns the stack trace of the applier's thread with one frame on each line, or an empty string if the applier is
-     * idle.
+     * Returns the stack trace of the thread that runs the state machine, with one frame on each line, or an empty
+     * string if that thread is idle.
      */
     public String stack() {
         Thread running = thread.get();

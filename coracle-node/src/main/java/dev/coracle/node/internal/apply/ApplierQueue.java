@@ -10,13 +10,13 @@ import org.jctools.queues.atomic.SpscAtomicArrayQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Queues work for the applier in execution order, and tracks the log index that the queued work will reach. Confined to
- * the loop.
+ * Queues tasks for the worker that runs the state machine (the applier), in execution order, and tracks the log index
+ * that those tasks will reach. Used only by the node's event loop.
  */
 public final class ApplierQueue {
     /**
-     * The maximum number of work items handed to the applier at once. Further items wait in a backlog, which is bounded
-     * by the limits on committed entries and on open requests.
+     * The maximum number of work items handed to the applier at once. Further items wait in a backlog, which cannot
+     * grow without bound because the node limits its unapplied entries and unfinished requests.
      */
     public static final int CAPACITY = 1024;
 
@@ -24,21 +24,21 @@ public final class ApplierQueue {
     private final SpscAtomicArrayQueue<ApplyWork> done;
     private final Runnable wakeApplier;
 
-    /** The work items that have not yet been handed to the applier, oldest first. */
+    /** The tasks that have not yet been handed to the state machine's thread, oldest first. */
     private final ArrayDeque<ApplyWork> backlog = new ArrayDeque<>();
 
-    /** The number of items in the backlog that contain configuration changes. */
+    /** The number of tasks in {@link #backlog} that contain configuration changes. */
     private int changes;
 
     /**
-     * The backlog size at which expired reads are removed from it. Otherwise they would pile up while the applier
-     * hangs.
+     * When {@link #backlog} reaches this size, expired reads are removed from it. Otherwise they would pile up while
+     * the state machine hangs.
      */
     private int sweepSize = CAPACITY;
 
     /**
-     * The number of items that the applier has been handed and has not returned. It is at most {@link #CAPACITY}, so
-     * the queues to and from the applier never overflow.
+     * The number of tasks that were handed to the state machine's thread and have not come back. It is at most
+     * {@link #CAPACITY}, so the queues to and from that thread never overflow.
      */
     private int outstanding;
 
@@ -56,13 +56,16 @@ public final class ApplierQueue {
         return lastIndex;
     }
 
-    /** Records that the entry at {@code index} is about to be queued. Entries must come without gaps. */
+    /**
+     * Records that the entry at {@code index} is about to be queued for the state machine. Entries must come without
+     * gaps.
+     */
     public void advanceTo(long index) {
         Check.that(index == lastIndex + 1, "entry %d is committed after %d", index, lastIndex);
         lastIndex = index;
     }
 
-    /** Adds a work item to the end of the backlog, from which {@link #feed} hands it to the applier. */
+    /** Adds a task for the state machine. It waits here until {@link #feed} hands it to the state machine's thread. */
     public void add(ApplyWork newWork) {
         backlog.add(newWork);
         changes += changesMembers(newWork) ? 1 : 0;
@@ -73,12 +76,12 @@ public final class ApplierQueue {
         }
     }
 
-    /** Tells whether the applier has work that it has not finished. */
+    /** Tells whether the state machine's thread has unfinished tasks. */
     public boolean isBusy() {
         return outstanding > 0;
     }
 
-    /** Tells whether a configuration change is waiting to be handed to the applier. */
+    /** Tells whether a configuration change is waiting to be handed to the state machine's thread. */
     public boolean changesMembers() {
         return changes > 0;
     }
@@ -93,7 +96,7 @@ public final class ApplierQueue {
         backlog.add(new ApplyWork.Restore(snapshot));
     }
 
-    /** Moves as much of the backlog to the applier as its queue can hold, and wakes the applier. */
+    /** Hands as many waiting tasks to the state machine's thread as its queue can hold, and wakes that thread. */
     public void feed() {
         boolean fed = false;
         while (!backlog.isEmpty() && outstanding < CAPACITY) {
@@ -108,7 +111,7 @@ public final class ApplierQueue {
         }
     }
 
-    /** Returns the next work item that the applier has finished, or null if there is none. */
+    /** Returns the next task that the state machine's thread has finished, or null if there is none. */
     @Nullable
     public ApplyWork takeDone() {
         ApplyWork next = done.poll();

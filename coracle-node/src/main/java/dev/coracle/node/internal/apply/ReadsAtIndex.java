@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.PriorityQueue;
 
 /**
- * Holds reads of this node's state until the log index that each of them requires is queued for the applier. Confined
- * to the loop.
+ * Holds reads that must see a given log index. Each read waits here until the entry at that index is queued for the
+ * state machine. Used only by the node's event loop.
  */
 public final class ReadsAtIndex {
     private static final int FIRST_SWEEP = 16;
@@ -37,7 +37,8 @@ public final class ReadsAtIndex {
     }
 
     /**
-     * Queues for the applier each read whose required index is already queued, so that the read runs after that entry.
+     * Passes on each waiting read once the entry that it must see is queued for the state machine. The read is queued
+     * behind that entry.
      */
     public void queueReached() {
         Request.ReadAt first = waiting.peek();

@@ -4,13 +4,13 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 
 /**
- * Measures how long the oldest committed entry has been waiting to be applied. The result is accurate to one tick or 2
- * % of that time. Confined to the loop.
+ * Measures how long the oldest committed entry has been waiting to be applied. The error is at most one tick or 2 % of
+ * the result. Used only by the node's event loop.
  */
 public final class UnappliedAge {
     /**
-     * Two samples are at least the current age divided by this number apart. Even a backlog of a year then needs only
-     * about 1,000 samples.
+     * Thins out the samples of the commit index. The time between two samples is at least the age of the oldest
+     * unapplied entry divided by this number, so even a very old backlog needs few samples.
      */
     private static final int PRECISION = 64;
 

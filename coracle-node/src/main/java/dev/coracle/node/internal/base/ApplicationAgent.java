@@ -1,8 +1,8 @@
 package dev.coracle.node.internal.base;
 
 /**
- * An agent that runs application code, which might never return. A closing node can abandon such an agent instead of
- * waiting for it.
+ * A worker that calls application code, which might never return. When the node is closed, it can abandon such a worker
+ * instead of waiting for it.
  */
 public abstract class ApplicationAgent extends NodeAgent {
     private volatile boolean abandoned;
@@ -12,8 +12,8 @@ public abstract class ApplicationAgent extends NodeAgent {
     }
 
     /**
-     * Forbids the agent any further work. If the agent is changing the node's files, for which it holds its own
-     * monitor, this waits for that change.
+     * Forbids this worker any further work. The worker changes the node's files only while it holds this object's
+     * monitor, so this call waits for a change in progress.
      */
     public final synchronized void abandon() {
         abandoned = true;
@@ -23,7 +23,10 @@ public abstract class ApplicationAgent extends NodeAgent {
         return abandoned;
     }
 
-    /** Throws if the agent was abandoned, because its files and its state machine may belong to another node by now. */
+    /**
+     * Throws if the node was closed without waiting for this worker. The files and the state machine may belong to
+     * another node by now.
+     */
     protected final void requireNotAbandoned() {
         if (abandoned) {
             throw new IllegalStateException("the state machine returned after the node had stopped waiting for it");

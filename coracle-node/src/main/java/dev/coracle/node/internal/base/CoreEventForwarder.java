@@ -5,8 +5,8 @@ import dev.coracle.raft.RaftObserver;
 import dev.coracle.raft.RoleName;
 
 /**
- * Forwards the Raft core's events to an observer, except {@code onLeader}. The loop reports a new leader itself after
- * it has updated {@code RaftNode.view()}, so that the observer never finds an older leader in that view.
+ * Forwards the Raft core's events to an observer, except {@code onLeader}. The event loop reports a new leader itself
+ * after it has updated {@code RaftNode.view()}, so that the observer never finds an older leader in that view.
  */
 public record CoreEventForwarder(RaftObserver observer) implements RaftObserver {
     @Override

@@ -9,8 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks whether a node is still running. A node stops once and permanently, for all its agents, because it is closed
- * or because it fails. Thread-safe.
+ * Tracks whether a node is still running. A node stops once and permanently, when it is closed or when it fails.
+ * Thread-safe.
  */
 public final class Lifecycle {
     private static final Logger LOGGER = LoggerFactory.getLogger(Logging.NAME);
@@ -31,7 +31,7 @@ public final class Lifecycle {
         this.id = id;
     }
 
-    /** Tells whether the node has stopped, after which its agents only clean up. */
+    /** Tells whether the node has stopped, after which its workers only clean up. */
     public boolean hasStopped() {
         return stopped;
     }
@@ -42,7 +42,7 @@ public final class Lifecycle {
         return failure.get();
     }
 
-    /** Returns the failure for requests that the node did not start before it stopped. */
+    /** Returns the failure to report for a request that never started because the node stopped. */
     public Failure stoppedFailure() {
         return stoppedFailure;
     }
@@ -77,13 +77,13 @@ public final class Lifecycle {
             }
             notifyListener();
         } catch (OutOfMemoryError e) {
-            // The agents retry the notification in each of their later turns.
+            // The listener is not lost: the stopped node's workers keep calling notifyListener().
         }
     }
 
     /**
-     * Notifies the listener of the node's failure, unless that was done already. Every agent of a stopped node calls
-     * this in every turn, so a listener that ran out of memory is called again later.
+     * Notifies the listener of the node's failure, unless that was done already. The workers of a stopped node call
+     * this repeatedly, so a listener that ran out of memory is called again later.
      */
     void notifyListener() {
         Throwable cause = failure.get();

@@ -2,7 +2,10 @@ package dev.coracle.node.internal.base;
 
 /** The logger name that the node's classes share. */
 public final class Logging {
-    /** Applications configure this logger name, so it must not follow the names of internal classes. */
+    /**
+     * The logger's name. Applications use it in their logging configuration, so it must stay the same when internal
+     * classes are renamed.
+     */
     public static final String NAME = "dev.coracle.node.RaftNode";
 
     private Logging() {}

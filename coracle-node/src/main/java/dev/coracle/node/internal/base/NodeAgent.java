@@ -4,8 +4,8 @@ import dev.coracle.node.Agent;
 import dev.coracle.node.StorageException;
 
 /**
- * The base class of a node's agents. Any exception from an agent stops the node, and after a stop the agents only clean
- * up.
+ * The base class of a node's workers, such as its event loop and its log writer. Any exception from a worker stops the
+ * node. After that, the workers only clean up.
  */
 public abstract class NodeAgent implements Agent {
     private final String name;
@@ -35,7 +35,7 @@ public abstract class NodeAgent implements Agent {
             try {
                 return turn(nowNanos);
             } catch (Throwable cause) {
-                // After any exception this agent's state may be inconsistent, so the node must stop.
+                // After any exception this worker's state may be inconsistent, so the node must stop.
                 lifecycle.fail(cause);
                 failures = 1;
             }
@@ -59,7 +59,7 @@ public abstract class NodeAgent implements Agent {
         wakeUp = newWakeUp;
     }
 
-    /** Tells the thread that runs this agent that there is new work. Any thread may call this. */
+    /** Tells the thread that runs this worker that there is new work. Any thread may call this. */
     public final void wake() {
         wakeUp.run();
     }

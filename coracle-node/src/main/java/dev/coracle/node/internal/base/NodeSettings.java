@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NodeSettings implements Cloneable {
     /**
-     * The bytes that each request counts in addition to its data, so that a limit on bytes also limits the number of
+     * A fixed size that is added to the size of each request, so that a limit on bytes also limits the number of
      * requests.
      */
     public static final int REQUEST_OVERHEAD_BYTES = 128;
@@ -55,7 +55,7 @@ public final class NodeSettings implements Cloneable {
     public int catchUpEntries = 5_000;
     public long logCacheBytes = 32 << 20;
 
-    /** The maximum size of the cached log entries that are already applied and stored by every follower. */
+    /** The size to which the log cache is shrunk once its entries are applied and stored by every follower. */
     public long usedLogCacheBytes = 2 << 20;
 
     public int keptSnapshots = 2;

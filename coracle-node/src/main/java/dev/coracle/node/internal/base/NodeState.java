@@ -9,14 +9,14 @@ import dev.coracle.raft.RoleName;
 import dev.coracle.raft.SoftState;
 
 /**
- * This node's role, term, leader, commit index, applied index and configuration, as the loop last saw them. Confined to
- * the loop; other threads read the {@link #view} of the last {@link #publish}.
+ * This node's role, term, leader, commit index, applied index and configuration, as the event loop last saw them. Used
+ * only by the node's event loop; other threads read an immutable copy through {@link #view}.
  */
 public final class NodeState {
     /**
-     * The role from the Raft core's last {@link Ready}, as are the leader, term and commit index below. The core may
-     * have moved on since. These values only decide how requests are routed; decisions that must be current, such as a
-     * lease read, ask the core.
+     * This node's role. It and the three fields below are copied from the Raft core's last {@link Ready}, so they may
+     * be slightly stale. They are used only to route requests. Code that needs current values, such as a lease read,
+     * asks the Raft core.
      */
     private RoleName role = RoleName.FOLLOWER;
 
@@ -27,7 +27,7 @@ public final class NodeState {
     /** The highest commit index that a leader has reported. It may be beyond the end of this node's log. */
     private long leaderCommit;
 
-    /** The last index that the applier has reported as applied. */
+    /** The last index that the state machine is known to have applied. */
     private long applied;
 
     /** The configuration in effect in the Raft core. The state machine learns of it later. */
@@ -75,8 +75,8 @@ public final class NodeState {
     }
 
     /**
-     * Copies the role, leader, term and commit index from a {@code Ready}. Returns whether the leader has changed, or
-     * leads in a new term.
+     * Copies the role, leader, term and commit index from a {@code Ready}. Returns true if the leader has changed, or
+     * if the same leader now has a new term.
      */
     public boolean update(Ready ready) {
         long oldLeader = leader;

@@ -1,7 +1,7 @@
 package dev.coracle.node.internal.base;
 
 /**
- * Converts elapsed time into ticks, the time unit of the Raft core. Confined to the loop.
+ * Converts elapsed time into ticks, the time unit of the Raft core. Used only by the node's event loop.
  *
  * <p>When the process resumes after a pause, the missed ticks become due at once. At most one election timeout of them
  * is counted, because any longer pause has the same effect.
@@ -13,7 +13,7 @@ public final class Ticks {
     /** Whether {@link #takeDue} has been called. Its first call sets the time from which ticks are counted. */
     private boolean started;
 
-    /** The time up to which ticks have been accounted for. It is always a whole number of ticks after the start. */
+    /** The time up to which elapsed time has been converted into ticks. It advances only by whole ticks. */
     private long upToNanos;
 
     /** The number of ticks counted so far. It leaves out ticks that were skipped, for example in a long pause. */
@@ -30,8 +30,8 @@ public final class Ticks {
     }
 
     /**
-     * Returns the number of ticks that have become due since the last call. The caller must {@link #increment} the
-     * count for each.
+     * Returns the number of ticks that have become due since the last call. The caller must call {@link #increment}
+     * once for each of them.
      */
     public int takeDue(long nowNanos) {
         if (!started) {
@@ -51,7 +51,7 @@ public final class Ticks {
         count++;
     }
 
-    /** Discards the ticks that became due before {@code nowNanos} and have not been taken yet. */
+    /** Discards the ticks that became due before {@code nowNanos} and that {@link #takeDue} has not returned yet. */
     public void discardDueBefore(long nowNanos) {
         if (started) {
             upToNanos += Math.max(0, nowNanos - upToNanos) / tickNanos * tickNanos;

@@ -1,8 +1,8 @@
 /**
- * The node's settings, life cycle and ticks, and the state that the core last reported.
+ * The node's settings, life cycle and ticks, and the state that the Raft core last reported.
  *
- * <p>May use the API's values and interfaces, and no other internal package.
- * Internal: not covered by the API's compatibility promise.
+ * <p>This package is internal and may change in any release. It may depend on the public value types and interfaces,
+ * but on no other internal package.
  */
 @NullMarked
 package dev.coracle.node.internal.base;

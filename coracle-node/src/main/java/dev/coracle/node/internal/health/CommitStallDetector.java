@@ -13,9 +13,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects a leader that cannot commit, because the voters that it reaches answer heartbeats but store no entries, and
- * the other voters are unreachable. Check-quorum keeps such a leader in office, although one of its followers might
- * reach a working majority. Confined to the loop.
+ * Detects a leader that cannot commit although it still has a quorum for heartbeats. This happens if some voters are
+ * unreachable, and others answer heartbeats but store no entries. Check-quorum does not depose such a leader, although
+ * another node might reach a working majority. Used only by the node's event loop.
  */
 public final class CommitStallDetector {
     private final long id;
@@ -27,7 +27,10 @@ public final class CommitStallDetector {
     /** The log index whose commit the leader is waiting for. */
     private long awaitedIndex;
 
-    /** The number of ticks for which no voter has come closer to {@code awaitedIndex}. */
+    /**
+     * The number of ticks for which {@code awaitedIndex} has stayed uncommitted, with no voter making progress towards
+     * it.
+     */
     private long waitedTicks;
 
     /**
@@ -36,12 +39,15 @@ public final class CommitStallDetector {
      */
     private long storedSum;
 
-    /** The voters that have answered since commits have been stalled for two election timeouts. */
+    /**
+     * The voters that still answer while commits are stalled. They are collected once a stall has lasted two election
+     * timeouts.
+     */
     private final Set<Long> activeVoters = new TreeSet<>();
 
     /**
-     * The voters to which a snapshot transfer failed during the current stall. Further transfers to them do not count
-     * as progress.
+     * The voters to which a snapshot transfer failed since commits stopped advancing. Further transfers to them do not
+     * count as progress.
      */
     private final Set<Long> failedReceivers = new TreeSet<>();
 
@@ -109,7 +115,8 @@ public final class CommitStallDetector {
             waitedTicks = electionTicks;
         }
         if (!missesVoter) {
-            // Every voter has answered. Collect the answers anew, since a voter may fall silent later in this stall.
+            // Every voter has answered. Rewind the timer so that activeVoters is collected again, since a voter may
+            // stop answering later.
             waitedTicks = Math.min(waitedTicks, 2 * electionTicks);
         }
         stuck = waitedTicks > Health.HANG_TIMEOUTS * electionTicks;

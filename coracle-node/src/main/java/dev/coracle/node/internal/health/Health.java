@@ -13,24 +13,26 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Tracks whether this node's disk and state machine are fit for it to lead. Durations are counted in ticks, so a pause
- * of the whole process adds at most one election timeout. Confined to the loop.
+ * of the whole process adds at most one election timeout. Used only by the node's event loop.
  *
- * <p>Invariant: a node starts to decline leadership earlier than a leader gives it up, and declines for longer. A fault
- * that all members share, such as a command that is slow everywhere, therefore causes no election.
+ * <p>Invariant: a fault makes a follower refuse leadership before it would make a leader resign, and the refusal lasts
+ * longer. A fault that all members share, such as a command that is slow everywhere, therefore causes no election.
  */
 public final class Health {
     /**
-     * The number of election timeouts without progress after which the state machine counts as hung. After half as
-     * many, it counts as stalled.
+     * The state machine counts as hung after this many election timeouts without progress, and a leader then tries to
+     * hand over. After half that time, the node already refuses to take over leadership.
      */
     static final int HANG_TIMEOUTS = 3;
 
     /**
-     * The number of election timeouts for which the node still declines leadership after its state machine was stalled.
+     * After a stalled state machine has resumed, the node still refuses to take over leadership for this many election
+     * timeouts.
      */
     private static final int RECOVERY_TIMEOUTS = 2;
 
-    // NB: do not reword this text or " hangs: ". The status pages of all versions look for them in members' reports.
+    // NB: do not reword this text, or the text " hangs: " below. The status pages of all releases search members'
+    // warnings for these exact strings.
     private static final String DISK_FULL = "its disk is nearly full";
     private static final Logger LOGGER = LoggerFactory.getLogger(Logging.NAME);
 
@@ -44,7 +46,7 @@ public final class Health {
 
     private long seenSteps;
 
-    /** The number of ticks for which the applier has had work but has begun no new state machine call. */
+    /** The number of ticks for which work has been waiting for the state machine while no new call to it has begun. */
     private long stalledTicks;
 
     private long recoveryTicksLeft;
@@ -114,7 +116,9 @@ public final class Health {
         return hanging == null && fullTicks > electionTicks ? DISK_FULL : hanging;
     }
 
-    /** Returns why this node could not send any snapshot, not even a new one, or null if there is no such fault. */
+    /**
+     * Describes a fault that prevents sending any snapshot, even a newly taken one, or returns null if there is none.
+     */
     @Nullable
     public String snapshotFault() {
         return snapshotFault.get();

@@ -11,7 +11,7 @@ import java.util.TreeMap;
 
 /**
  * Tracks which members answer this leader and store its entries, for monitoring only. Silence is counted in ticks, so a
- * leader that was paused does not blame its peers. Confined to the loop.
+ * leader that was paused does not blame its peers. Used only by the node's event loop.
  */
 public final class PeerMonitor {
     private static final int SILENCE_TIMEOUTS = 2;
@@ -22,7 +22,7 @@ public final class PeerMonitor {
         /** The highest index that the peer has acknowledged in this term. */
         long storedIndex;
 
-        /** A committed index that the peer is expected to store next. */
+        /** A recent commit index. The time that the peer takes to store it shows whether the peer keeps up. */
         long awaitedIndex;
 
         /** The number of ticks for which the peer has not stored {@code awaitedIndex}. */
@@ -59,7 +59,8 @@ public final class PeerMonitor {
     }
 
     /**
-     * Updates the tracked peers after a change of leadership or membership. Called at the end of each turn of the loop.
+     * Updates the tracked peers after a change of leadership or membership. Called at the end of each iteration of the
+     * event loop.
      */
     public void update() {
         if (term != nodeState.leadingTerm()) {
@@ -111,7 +112,8 @@ public final class PeerMonitor {
             return;
         }
         if (isSilent(peer)) {
-            // Discard the running measurement, so that the outage is not reported as a round-trip time.
+            // The peer was unreachable. Stop timing the append that was sent to it, so that the outage is not reported
+            // as a round-trip time.
             peer.timedIndex = 0;
             observer.onPeerSilent(message.from(), false);
         }

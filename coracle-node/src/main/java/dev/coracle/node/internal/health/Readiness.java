@@ -9,7 +9,7 @@ import dev.coracle.raft.Message;
 /**
  * Decides whether this node is ready for requests. A ready node knows a leader, waits for no snapshot, and applies
  * committed entries promptly. To measure that, this class picks the current commit index as a target, and times how
- * long the node takes to apply it. Confined to the loop.
+ * long the node takes to apply it. Used only by the node's event loop.
  */
 public final class Readiness {
     private static final long NO_TARGET = -1;
@@ -22,8 +22,9 @@ public final class Readiness {
     private final Health health;
 
     /**
-     * Whether the leader's commit index has had time to arrive. An append carries that index. A heartbeat does not, but
-     * its note does, and the note has arrived by the time of a heartbeat in a later tick.
+     * Whether this node can be assumed to have learned the leader's commit index. That is so after an append, which
+     * carries the index. It is also so after heartbeats in two different ticks, because the index is sent separately
+     * along with each heartbeat.
      */
     private boolean knowsLeaderCommit;
 
@@ -35,15 +36,18 @@ public final class Readiness {
     private boolean receivesAppends;
 
     /**
-     * The committed index that the node must apply next to count as keeping up. The next two fields hold the tick and
-     * the log's last index at the time when this target was chosen.
+     * A recent commit index. The time that this node takes to apply it shows whether the node keeps up. The next two
+     * fields hold the tick and the log's last index from when it was chosen.
      */
     private long target = NO_TARGET;
 
     private long targetTick;
     private long lastIndexAtTarget;
 
-    /** Whether the node applied the previous target index in time. It is reset whenever no leader is known. */
+    /**
+     * Whether the node keeps up, that is, applied the last sampled commit index in time. It is reset whenever no leader
+     * is known.
+     */
     private boolean caughtUp;
 
     public Readiness(NodeSettings settings, NodeState nodeState, Ticks ticks, StoredLog log, Health health) {
@@ -61,7 +65,10 @@ public final class Readiness {
         knowsLeaderCommit |= receivesAppends || ticks.now() > firstHeardTick;
     }
 
-    /** Chooses a new target index once the current one is applied. Called at the end of each turn of the loop. */
+    /**
+     * Checks whether the node has applied the sampled commit index, and if so samples the current one. Called at the
+     * end of each iteration of the event loop.
+     */
     public void update() {
         if (!nodeState.knowsLeader()) {
             knowsLeaderCommit = false;
@@ -78,7 +85,8 @@ public final class Readiness {
     }
 
     private boolean isOverdue() {
-        // A node that receives no entries at all probably needs a snapshot, so it counts as overdue sooner.
+        // A node that receives no entries at all probably needs a snapshot, so it is given less time before it counts
+        // as behind.
         boolean getsNothing = log.lastIndex() < target && log.lastIndex() == lastIndexAtTarget;
         return ticks.now() - targetTick > (getsNothing ? 1 : Health.HANG_TIMEOUTS) * electionTicks;
     }

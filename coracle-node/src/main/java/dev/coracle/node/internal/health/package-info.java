@@ -1,8 +1,8 @@
 /**
  * Monitoring whether this node and its peers can serve requests.
  *
- * <p>May use the API's values and interfaces, and the internal packages before this one in {@code ARCHITECTURE.md}.
- * Internal: not covered by the API's compatibility promise.
+ * <p>This package is internal and may change in any release. It may depend on the public value types and interfaces,
+ * and on the internal packages that {@code ARCHITECTURE.md} lists before it.
  */
 @NullMarked
 package dev.coracle.node.internal.health;

@@ -8,9 +8,9 @@ import dev.coracle.raft.Message;
 import dev.coracle.raft.RawNode;
 
 /**
- * Steers elections towards a leader that can serve requests. An unhealthy node lets other nodes campaign first, and
- * priorities are ignored where they could block an election. The Raft core alone judges logs and votes, so safety is
- * not affected. Confined to the loop.
+ * Steers elections towards a leader that can serve requests. An unhealthy node lets other nodes campaign first, and the
+ * nodes' election priorities are ignored where they could block an election. The Raft core alone judges logs and votes,
+ * so safety is not affected. Used only by the node's event loop.
  */
 public final class ElectionPolicy {
     /**
@@ -36,17 +36,17 @@ public final class ElectionPolicy {
     }
 
     /**
-     * Tells whether a message is a leadership transfer that this unhealthy node declines. The leader's transfer then
-     * times out.
+     * Tells whether a message asks this node to take over leadership while the node is unhealthy. Such a message is
+     * ignored, and the leader's transfer times out.
      */
     public boolean declines(Message message) {
         return message instanceof Message.TimeoutNow && health.declinesLeadership();
     }
 
     /**
-     * Raises the priority in a received vote request to the maximum if this node's own priority must not cause a
-     * rejection. That is so if the leader chose the candidate, if this node is unhealthy, or if its log ends in an
-     * older term than the candidate's.
+     * Adjusts a received vote request, so that this node does not reject the candidate merely for its lower election
+     * priority. The candidate's priority is raised to the maximum in three cases: the leader chose it as successor,
+     * this node is unhealthy, or this node's log ends in an older term than the candidate's.
      */
     public Message incoming(Message message) {
         return message instanceof Message.VoteRequest request
@@ -58,8 +58,8 @@ public final class ElectionPolicy {
     }
 
     /**
-     * Raises the priority in an outgoing vote request to the maximum during a leadership transfer, because voters of
-     * older versions compare priorities even then.
+     * Gives an outgoing vote request the highest election priority if it is part of a leadership transfer. Voters that
+     * run an older release would otherwise reject a successor whose priority is lower than theirs.
      */
     public static Message outgoing(Message message) {
         return message instanceof Message.Vote request && request.leaderTransfer()

@@ -12,11 +12,11 @@ import java.util.stream.Stream;
 
 /**
  * Starts an election early when the leader's process seems to be gone, because its connection closed and a new one was
- * refused. Confined to the loop.
+ * refused. Used only by the node's event loop.
  *
- * <p>A refused connection is only a hint, since a proxy or a firewall can cause one while the leader lives.
- * {@link NoVotePromise#maybeRelease} keeps leases safe, and the pre-vote keeps a minority from deposing a leader that
- * the others still hear.
+ * <p>A refused connection is only a hint, since a proxy or a firewall can cause one while the leader lives. So a
+ * follower acts only if no leader lease depends on it ({@link NoVotePromise#maybeRelease}). The pre-vote keeps a
+ * minority from deposing a leader that the others still hear.
  *
  * <p>Time is divided into short slots. After one slot without a message from the leader, a follower forgets the leader,
  * and so starts to grant pre-votes. Each voter then campaigns in its own slot, in the order of ids. The voters repeat
@@ -28,8 +28,8 @@ public final class FastFailover {
     private static final int SLOTS_PER_ELECTION_TIMEOUT = 50;
 
     /**
-     * For this many time slots after a refused connection, a message from the leader may be an old one that was still
-     * queued. A later message shows that the leader is alive.
+     * How long after a refused connection a message from the leader may still be an old, queued one. A later message
+     * shows that the leader is alive. The unit is the time slot, a small fraction of an election timeout.
      */
     private static final int MAX_LATE_SLOTS = 10;
 
@@ -58,9 +58,9 @@ public final class FastFailover {
     private int campaigns;
 
     /**
-     * Whether this node has given up its campaign in favour of a candidate with a lower id. It is set when that
-     * candidate's pre-vote request arrives, because the reply must wait for the disk. It is cleared if the reply is a
-     * rejection.
+     * Whether this node has given up its campaign in favour of a candidate with a lower id. It is set as soon as that
+     * candidate asks for a pre-vote, since this node's reply may be delayed by a disk write. It is cleared if this node
+     * rejects the candidate.
      */
     private boolean yielded;
 
@@ -90,7 +90,8 @@ public final class FastFailover {
     }
 
     /**
-     * Postpones or cancels the early election, because a message from the leader has arrived in this turn of the loop.
+     * Called when the leader, which was suspected to be gone, has sent a message. The early election is postponed if
+     * the message may be an old one, and cancelled otherwise.
      */
     public void leaderHeard(long nowNanos) {
         if (state == State.AWAITING_SILENCE && nowNanos - refusedNanos < MAX_LATE_SLOTS * slotNanos) {
@@ -125,8 +126,8 @@ public final class FastFailover {
     }
 
     /**
-     * Tells whether a received message grants a pre-vote to a campaign that this node has given up, and must therefore
-     * be dropped.
+     * Tells whether a received message must be dropped. That is so for a granted pre-vote after this node has given up
+     * its campaign.
      */
     public boolean ignores(Message message) {
         return state == State.CAMPAIGNING
@@ -136,8 +137,8 @@ public final class FastFailover {
     }
 
     /**
-     * Forgets the leader or campaigns, if the time for that has come. Called in each turn of the loop, after the
-     * received messages.
+     * Takes the next step of the failover if it is due: first this node forgets its leader, and later it campaigns.
+     * Called in each iteration of the event loop, after received messages are handled.
      */
     public void advance(long nowNanos) {
         if (restNanos(nowNanos) > 0) {

@@ -26,17 +26,19 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Ends this node's leadership, either on a request to transfer it or to step down, or because the node is unfit to
- * lead. Confined to the loop.
+ * lead. Used only by the node's event loop.
  */
 public final class LeaderHandover {
     private static final Logger LOGGER = LoggerFactory.getLogger(Logging.NAME);
 
-    /** The pause, in election timeouts, after all voters have declined leadership and before they are asked again. */
+    /**
+     * How many election timeouts an unhealthy leader waits before it tries again, after no voter agreed to take over.
+     */
     private static final int PAUSE_TIMEOUTS = 2;
 
     /**
-     * An unhealthy leader that still serves requests doubles the pause between rounds of leadership offers, up to this
-     * factor, because each offer holds up proposals.
+     * Limits the back-off of an unhealthy leader that still serves requests but finds no successor. Each attempt to
+     * hand over holds up proposals, so the pause between attempts doubles, up to this multiple of the first pause.
      */
     private static final int MAX_PAUSE_FACTOR = 32;
 
@@ -48,27 +50,31 @@ public final class LeaderHandover {
     private final OutstandingWrites writes;
     private final OpenRequests openRequests;
 
-    /**
-     * The request for the leadership transfer in progress, or null. {@link #answerFinishedRequests} clears it when the transfer ends.
-     */
+    /** The request for the leadership transfer in progress, or null. It is cleared when the transfer ends. */
     private Request.@Nullable Transfer transfer;
 
     /**
-     * The step-down request that the Raft core has carried out, or null. It is answered once {@link NodeState} shows
-     * the new role.
+     * A step-down request that was carried out but is not yet answered, or null. It is answered once {@link NodeState}
+     * shows that this node no longer leads.
      */
     private Request.@Nullable StepDown stepDown;
 
     /** Whether this leader has already tried to transfer leadership because its disk hangs. */
     private boolean triedTransfer;
 
-    /** The voters that have been offered leadership in the current round of offers. */
+    /**
+     * The voters that this unhealthy leader has already asked to take over. The set is cleared once all have been
+     * asked.
+     */
     private final Set<Long> offered = new TreeSet<>();
 
     private long nextOfferTick;
     private boolean offering;
 
-    /** The ticks added to the pause between rounds of leadership offers while this leader still serves requests. */
+    /**
+     * The back-off, in ticks, before an unhealthy leader asks the voters again to take over. It applies only while the
+     * leader still serves requests.
+     */
     private long extraPauseTicks;
 
     /** Whether the leader's current fault has been logged. */
@@ -108,10 +114,7 @@ public final class LeaderHandover {
         answerFinishedRequests();
     }
 
-    /**
-     * Answers the pending step-down or transfer request, if it has succeeded or the Raft core has given up the
-     * transfer.
-     */
+    /** Answers a pending request to step down or to transfer leadership, once its outcome is known. */
     public void answerFinishedRequests() {
         Request.StepDown accepted = stepDown;
         if (accepted != null && !nodeState.isLeader()) {
@@ -129,7 +132,7 @@ public final class LeaderHandover {
         }
         long leaderNow = core.status().softState().leader();
         if (leaderNow != nodeState.leader()) {
-            return; // NodeState still shows the old leader. The loop calls this method again after updating it.
+            return; // NodeState still shows the old leader. The event loop calls this method again after updating it.
         }
         if (leaderNow == pending.target) {
             pending.done(leaderNow);
@@ -199,9 +202,9 @@ public final class LeaderHandover {
     }
 
     /**
-     * Steps down without a transfer, for a faulty leader whose commits have stalled. The reachable voters cannot take
-     * over by a transfer if they need a snapshot that this node cannot provide. A leader that is merely slow still
-     * commits, so this method is not called for it.
+     * Makes a faulty leader step down when it can no longer commit. A leadership transfer would not work if the
+     * reachable voters need a snapshot that this node cannot provide. This method is not called for a leader that is
+     * merely slow.
      */
     public void stepDownWithoutSuccessor(String fault) {
         if (core.leader() == id) {
@@ -251,9 +254,9 @@ public final class LeaderHandover {
     }
 
     /**
-     * Proposes an empty entry after a failed transfer, if a joint configuration is waiting to be left automatically.
-     * During a transfer the Raft core drops its proposal to leave, and retries only when another entry is applied,
-     * which never happens in an idle cluster.
+     * Proposes an empty entry after a failed leadership transfer, so that the Raft core leaves a joint configuration.
+     * The core normally proposes that step by itself, but proposals are dropped during a transfer. It tries again only
+     * when another entry is applied, which never happens in an idle cluster.
      */
     private void resumeLeavingJoint() {
         if (nodeState.configuration().autoLeave()) {
@@ -269,7 +272,10 @@ public final class LeaderHandover {
         return offering;
     }
 
-    /** Returns the other voter with the highest match index that is not excluded, or null if there is none. */
+    /**
+     * Returns the voter with the highest match index, leaving out this node and {@code excluded}. Returns null if there
+     * is none.
+     */
     private Status.@Nullable PeerProgress successor(Status status, Collection<Long> excluded) {
         Status.PeerProgress best = null;
         for (Status.PeerProgress peer : status.progress()) {

@@ -58,13 +58,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The agent that drives the Raft core. It feeds ticks, messages and requests into the core, and distributes the
- * resulting writes, messages and committed entries. It never blocks, and does not apply commands. Only the loop and its
- * parts use the core.
+ * The node's event loop, which drives the Raft core. It feeds ticks, messages and requests into the core, and
+ * distributes the resulting writes, messages and committed entries. It never blocks, and does not apply commands. Only
+ * this class and its helper objects use the core.
  *
- * <p>This class wires those parts together and defines the order of a {@link #turn}: first the results of the other
- * agents, then ticks, received messages and requests, and finally the core's output. The parts hold all state that
- * lasts from one turn to the next.
+ * <p>This class connects those helpers and defines the order of one iteration ({@link #turn}): first the results of the
+ * background workers, then ticks, received messages and requests, and finally the core's output. The helpers hold all
+ * state that lasts from one iteration to the next.
  *
  * <p>Invariant: the {@link StoredLog} holds exactly the writes that the storage writer has completed. It is updated in
  * the order of the writes, and before the core is told of each.
@@ -255,8 +255,8 @@ public final class Loop extends NodeAgent {
     }
 
     /**
-     * Runs the loop on the calling thread if no other thread is running it. Otherwise it ensures that the loop takes
-     * another turn.
+     * Runs the event loop on the calling thread if no other thread is running it. Otherwise it ensures that the other
+     * thread checks for work again.
      */
     public void help() {
         help.run();
@@ -264,28 +264,28 @@ public final class Loop extends NodeAgent {
 
     @Override
     protected int turn(long nowNanos) {
-        // If the storage writer has no room for another write, the core's output cannot be handled, so the core gets no
-        // input either. The node acts like a paused process, and catches up on the ticks when it continues.
+        // While the queue of disk writes is full, the Raft core's output cannot be handled, so the core gets no input
+        // either. The node acts like a paused process, and catches up on the ticks when it continues.
         boolean room = writes.hasRoom();
         int work = takeWritten(nowNanos) + takeApplied(nowNanos) + snapshots.takeResult();
         if (room) {
             work += tick(nowNanos) + takeFetched() + transportEvents.take(nowNanos) + messageIntake.take(nowNanos);
         }
-        // This runs even without room for writes, because an overdue step would keep the thread spinning. A pre-vote
-        // needs no write.
+        // Advance the failover even if the queue of disk writes is full. Otherwise its expired timer would keep this
+        // thread spinning. This is safe because a pre-vote writes nothing.
         failover.advance(nowNanos);
         work += requestIntake.take(nowNanos) + dispatcher.dispatch(room, nowNanos);
         work += handleReadies(nowNanos);
         snapshots.startDueWork(nowNanos);
         compaction.compact();
         if (applier.changesMembers()) {
-            // Send the commit index before the applier sees the configuration change. The application may then close
-            // the connection to a removed member, which must first learn of its removal.
+            // Send the commit index before the state machine sees the configuration change. The application may then
+            // close the connection to a removed member, which must first learn of its removal.
             outbox.sendCommitUpdates();
             outbox.flush();
         }
         readsAtIndex.queueReached();
-        // Wake the applier first, so that it works while the messages are being sent.
+        // Wake the state machine's thread first, so that it works while the messages are being sent.
         applier.feed();
         if (outbox.restNanos(nowNanos) == 0) {
             outbox.sendCommitUpdates();
@@ -298,7 +298,7 @@ public final class Loop extends NodeAgent {
         return work;
     }
 
-    // ---- results of the other agents
+    // ---- results of the background workers
 
     private int takeWritten(long nowNanos) {
         int count = 0;
@@ -473,15 +473,15 @@ public final class Loop extends NodeAgent {
     }
 
     /**
-     * Tells whether a message is another node's ReadIndex request that the Raft core wants to forward to the leader. It
-     * is dropped, because a connection carries only its own node's messages. The other node will retry with the new
+     * Tells whether the Raft core is trying to forward another node's ReadIndex request to the leader. Such a message
+     * is dropped, because a node may only send messages under its own id. The other node will retry with the new
      * leader.
      */
     private boolean isForwardedReadIndex(Message message) {
         return message instanceof Message.ReadIndex && message.from() != id;
     }
 
-    /** Fails all unfinished requests, and releases any state that was pinned for a snapshot. */
+    /** Fails all unfinished requests, and closes any view of the state machine that was captured for a snapshot. */
     @Override
     protected int afterStop() {
         int count = requestIntake.failAll(lifecycle.stoppedFailure());

@@ -24,11 +24,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Passes received messages from the inbox to the Raft core, except those that the node drops or answers itself.
- * Confined to the loop.
+ * Passes received messages from the inbox to the Raft core, except those that the node drops or answers itself. Used
+ * only by the node's event loop.
  */
 final class MessageIntake {
-    /** The maximum number of messages that one turn of the loop takes. */
+    /** The maximum number of messages handled in one iteration of the event loop. */
     private static final int TURN_LIMIT = 1024;
 
     private static final Logger LOGGER = LoggerFactory.getLogger(Logging.NAME);

@@ -14,7 +14,7 @@ import dev.coracle.node.internal.storage.OutstandingWrites;
 
 /**
  * Starts the requests that need a leader: proposals, configuration changes, linearizable reads and leadership
- * transfers. Confined to the loop.
+ * transfers. Used only by the node's event loop.
  */
 final class RequestDispatcher {
     private final long id;
@@ -52,9 +52,10 @@ final class RequestDispatcher {
     }
 
     /**
-     * Starts the waiting requests if a leader is known, as far as the disk and the current batch have room.
+     * Starts the waiting requests if a leader is known. Proposals keep waiting if the disk is behind or the current
+     * batch of entries is full.
      *
-     * @param room whether the storage writer had room for another write when this turn began
+     * @param room whether the queue of disk writes had room when this iteration of the event loop began
      * @return the number of requests that no longer wait
      */
     int dispatch(boolean room, long nowNanos) {
@@ -75,8 +76,8 @@ final class RequestDispatcher {
     }
 
     private int proposeWaiting() {
-        // While leadership is being offered to another voter, proposals wait for the outcome, unless a full disk would
-        // refuse them anyway.
+        // While this leader is trying to hand over to another voter, proposals wait for the outcome. If the disk is
+        // full they do not wait, since they will be refused anyway.
         boolean held = handover.isOffering() && store.hasSpace();
         return proposer.proposeWaiting(nodeState.leader(), writes.hasRoomForEntries() && !held);
     }
@@ -93,8 +94,8 @@ final class RequestDispatcher {
             } else if (nodeState.leader() != id) {
                 openRequests.failNotLeader(request, nodeState.leader());
             } else if (request instanceof Request.Transfer transfer) {
-                // Propose the waiting commands first, because the core refuses proposals during a transfer. Those that
-                // do not fit into this turn are refused later, and can safely be retried.
+                // Propose the waiting commands first, because the Raft core refuses proposals during a transfer. Any
+                // that do not fit into this batch are refused later, and can safely be retried.
                 proposeWaiting();
                 proposer.proposeBatch();
                 handover.transfer(transfer);

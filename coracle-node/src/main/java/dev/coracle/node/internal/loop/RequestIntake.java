@@ -21,10 +21,10 @@ import java.util.List;
 
 /**
  * Takes callers' requests from the request queue. A request that needs a leader is left for the
- * {@link RequestDispatcher}, and any other request is served at once. Confined to the loop.
+ * {@link RequestDispatcher}, and any other request is served at once. Used only by the node's event loop.
  */
 final class RequestIntake {
-    /** The maximum number of requests that one turn of the loop takes. */
+    /** The maximum number of requests handled in one iteration of the event loop. */
     private static final int TURN_LIMIT = 1024;
 
     private final long id;
@@ -93,7 +93,7 @@ final class RequestIntake {
         return count;
     }
 
-    /** Serves a request that does not need a leader, or passes it to the part of the loop that will. */
+    /** Serves a request that does not need a leader, or passes it to the component that will serve it later. */
     private void serve(Request<?> request, long nowNanos) {
         if (request instanceof Request.ReadAt read) {
             readsAtIndex.add(read);
@@ -105,8 +105,8 @@ final class RequestIntake {
             askStatus.done(statusReporter.status(nowNanos));
             openRequests.forget(request);
         } else if (request instanceof Request.Campaign campaign) {
-            // A leader's lease may depend on this node not campaigning yet. A sole voter is exempt, unless it still
-            // knows a leader from an earlier configuration.
+            // Do not campaign while a leader's lease may still rely on this node. The only voter of a cluster may
+            // always campaign, unless it still follows a leader from an earlier configuration.
             boolean bound = promise.isBinding() && (nodeState.knowsLeader() || !isOnlyVoter());
             if (!bound) {
                 core.campaign();
@@ -129,7 +129,7 @@ final class RequestIntake {
                 && configuration.votersOutgoing().isEmpty();
     }
 
-    /** Fails all open and queued requests of a stopped node, and returns the number of queued ones. */
+    /** Fails all started and queued requests of a stopped node, and returns the number of queued ones. */
     int failAll(Failure stopped) {
         openRequests.failAll(stopped);
         int count = 0;

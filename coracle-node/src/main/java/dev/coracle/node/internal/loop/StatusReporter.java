@@ -16,7 +16,7 @@ import dev.coracle.node.internal.storage.StoredLog;
 import dev.coracle.raft.RawNode;
 import java.util.List;
 
-/** Collects a {@link NodeStatus} from the parts of the loop. Confined to the loop. */
+/** Collects a {@link NodeStatus} from the node's components. Used only by the node's event loop. */
 final class StatusReporter {
     private final RawNode core;
     private final StoredLog log;

@@ -13,11 +13,13 @@ import dev.coracle.raft.RawNode;
 import java.util.Map;
 
 /**
- * Handles what the transport delivers besides messages: heartbeat notes, the results of snapshot transfers, and reports
- * of unreachable peers. Confined to the loop.
+ * Handles what the transport delivers besides messages: application data attached to heartbeats, the results of
+ * snapshot transfers, and reports of unreachable peers. Used only by the node's event loop.
  */
 final class TransportEvents {
-    /** The maximum number of reports about peers that one turn of the loop takes. */
+    /**
+     * The maximum number of transport reports, such as "peer unreachable", handled in one iteration of the event loop.
+     */
     private static final int TURN_LIMIT = 1024;
 
     private final StorageObserver observer;
@@ -47,7 +49,10 @@ final class TransportEvents {
         this.failover = failover;
     }
 
-    /** Handles the queued notes and reports, and returns their number. */
+    /**
+     * Handles the queued transport reports and the data attached to heartbeats, and returns the number of items
+     * handled.
+     */
     int take(long nowNanos) {
         int count = 0;
         Map.Entry<Long, byte[]> note = inbox.pollNote();

@@ -1,8 +1,8 @@
 /**
- * The order of one turn of the loop, and the steps that take in messages and requests.
+ * The node's event loop, and the classes that pass messages and requests into it.
  *
- * <p>May use the API's values and interfaces, and the internal packages before this one in {@code ARCHITECTURE.md}.
- * Internal: not covered by the API's compatibility promise.
+ * <p>This package is internal and may change in any release. It may depend on the public value types and interfaces,
+ * and on the internal packages that {@code ARCHITECTURE.md} lists before it.
  */
 @NullMarked
 package dev.coracle.node.internal.loop;

@@ -7,14 +7,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Briefly delays commit updates, which are appends without entries that only tell a follower the commit index. Under
- * load another append follows soon and makes the update unnecessary, which saves the follower a wake-up. Confined to
- * the loop.
+ * load another append follows soon and makes the update unnecessary, which saves the follower a wake-up. Used only by
+ * the node's event loop.
  *
  * <p>Invariant: at most one update waits for each follower, and any later append to that follower replaces it. To the
  * Raft core this looks like a lost message, which it tolerates.
  */
 final class DelayedCommitUpdates {
-    /** The longest delay of a commit update, which is about the duration of one write to a slow disk. */
+    /**
+     * How long a message that only announces a new commit index may be delayed. This is about the duration of one write
+     * to a slow disk.
+     */
     private static final long WAIT_NANOS = 1_000_000;
 
     /** The delayed updates, in the order in which they will be sent. */

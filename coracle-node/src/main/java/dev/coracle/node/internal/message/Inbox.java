@@ -19,15 +19,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The queue in which received messages wait for the loop. It is bounded in count and in bytes, and asks the transport
- * to pause when it is full. Invalid messages are refused here, so that no input from the network can break an invariant
- * of the Raft core.
+ * The queue in which received messages wait for the event loop. It is bounded in count and in bytes, and asks the
+ * transport to pause when it is full. Invalid messages are refused here, so that no input from the network can break an
+ * invariant of the Raft core.
  */
 public final class Inbox implements Transport.Inbound {
     private static final Logger LOGGER = LoggerFactory.getLogger(Logging.NAME);
-    /** The bytes that each message counts against the size limit in addition to its entries. */
+    /** A fixed size that is added to the size of each message's entries when the queued bytes are counted. */
     private static final int OVERHEAD_BYTES = 128;
-    /** The maximum number of senders whose heartbeat notes are kept until the loop's next turn. */
+    /** The maximum number of senders for which data attached to heartbeats is buffered. */
     private static final int MAX_NOTES = 64;
 
     /**
@@ -37,8 +37,8 @@ public final class Inbox implements Transport.Inbound {
     private static final int MAX_SNAPSHOTS = 64;
 
     /**
-     * The message of a snapshot whose data the transport has already stored. If the message was refused as invalid, the
-     * Raft core must not see it, and the data must be deleted.
+     * An {@code InstallSnapshot} message whose snapshot data the transport has already stored. If {@code refused} is
+     * true, the message is invalid: the Raft core must not see it, and the data must be deleted.
      */
     public record ReceivedSnapshot(Message.InstallSnapshot message, boolean refused) {}
 
@@ -58,18 +58,18 @@ public final class Inbox implements Transport.Inbound {
     private final AtomicLong refused = new AtomicLong();
 
     /**
-     * The latest report that each peer is unreachable. This map and the next are separate from the message queue so
-     * that reports are never dropped: a leader sends a peer no entries until it learns how a snapshot transfer ended.
-     * Both maps are sorted to keep simulations deterministic.
+     * The latest "unreachable" report for each peer; the next map holds the results of snapshot transfers. Both bypass
+     * the bounded message queue, because a lost report could stall a peer: a leader sends it no entries until it learns
+     * how a snapshot transfer ended. Both maps are sorted to keep simulations deterministic.
      */
     private final ConcurrentSkipListMap<Long, Message> unreachable = new ConcurrentSkipListMap<>();
 
     private final ConcurrentSkipListMap<Long, Message> snapshotStatus = new ConcurrentSkipListMap<>();
 
-    /** The peers that have refused a connection since the loop's last turn. */
+    /** The peers that have refused a connection since the event loop last checked. */
     private final ConcurrentSkipListSet<Long> refusals = new ConcurrentSkipListSet<>();
 
-    /** The latest heartbeat note from each peer, which supersedes any earlier one. */
+    /** The data that each peer last attached to a heartbeat or heartbeat reply. Newer data replaces older data. */
     private final ConcurrentSkipListMap<Long, byte[]> notes = new ConcurrentSkipListMap<>();
 
     private volatile Runnable wakeUp = () -> {};
@@ -162,7 +162,7 @@ public final class Inbox implements Transport.Inbound {
     @Override
     public void offerNote(long messageGroup, long from, byte[] note) {
         boolean valid = messageGroup == group && from != id && note.length <= HeartbeatNotes.MOST_BYTES;
-        // Limit the number of senders, since any number of nodes that are not members may send notes.
+        // Limit the number of senders, so that nodes outside the cluster cannot make this map grow without bound.
         if (valid && (notes.size() < MAX_NOTES || notes.containsKey(from))) {
             notes.put(from, note);
             wakeUp.run();
@@ -170,13 +170,14 @@ public final class Inbox implements Transport.Inbound {
     }
 
     /**
-     * Removes and returns a heartbeat note with its sender's id, or null if there is none. Only the loop calls this.
+     * Removes and returns a peer's id and the data that it attached to a heartbeat, or null if none is waiting. Only
+     * the event loop calls this.
      */
     public Map.@Nullable Entry<Long, byte[]> pollNote() {
         return notes.pollFirstEntry();
     }
 
-    /** Removes and returns the next message, or null if there is none. Only the loop calls this. */
+    /** Removes and returns the next message, or null if there is none. Only the event loop calls this. */
     @Nullable
     public Message poll() {
         Message message = messages.poll();
@@ -186,7 +187,7 @@ public final class Inbox implements Transport.Inbound {
         return message;
     }
 
-    /** Removes and returns the next received snapshot, or null if there is none. Only the loop calls this. */
+    /** Removes and returns the next received snapshot, or null if there is none. Only the event loop calls this. */
     @Nullable
     public ReceivedSnapshot pollSnapshot() {
         return snapshots.poll();
@@ -194,7 +195,7 @@ public final class Inbox implements Transport.Inbound {
 
     /**
      * Removes and returns a report of a finished snapshot transfer or an unreachable peer, or null if there is none.
-     * Only the loop calls this.
+     * Only the event loop calls this.
      */
     @Nullable
     public Message pollReport() {
@@ -206,8 +207,8 @@ public final class Inbox implements Transport.Inbound {
     }
 
     /**
-     * Removes and returns the id of a peer that has refused a connection, or null if there is none. Only the loop calls
-     * this.
+     * Removes and returns the id of a peer that has refused a connection, or null if there is none. Only the event loop
+     * calls this.
      */
     @Nullable
     public Long pollRefusal() {
@@ -233,8 +234,8 @@ public final class Inbox implements Transport.Inbound {
         if (from == RawNode.NONE || from == RawNode.APPEND_THREAD || from == RawNode.APPLY_THREAD || from == id) {
             return "no other node has the id of its sender";
         }
-        // The core skips its term check for term 0. Only the requests that a follower may forward are allowed to have
-        // no term.
+        // The Raft core does not check the term of a message with term 0. So allow term 0 only for proposals and
+        // ReadIndex requests, which followers forward without a term.
         if (message.term() == 0 && !(message instanceof Message.Propose) && !(message instanceof Message.ReadIndex)) {
             return "term: 0 is no server's";
         }

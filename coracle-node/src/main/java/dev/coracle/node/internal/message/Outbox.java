@@ -15,8 +15,8 @@ import dev.coracle.raft.RawNode;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes outgoing messages to the transport, after adding lease waivers and heartbeat notes to them. Confined to the
- * loop.
+ * Passes outgoing messages to the transport. On the way, it adds the application's data to heartbeats, and marks those
+ * heartbeats on which no leader lease will be based. Used only by the node's event loop.
  */
 public final class Outbox {
     private final long group;
@@ -90,7 +90,10 @@ public final class Outbox {
         return ElectionPolicy.outgoing(writes.hasDurableState() ? message : promise.withoutLeaseConfirmation(message));
     }
 
-    /** Queues all delayed commit updates in the transport, whether or not they are due. */
+    /**
+     * Queues in the transport all delayed messages that only announce the commit index, even if their delay is not
+     * over.
+     */
     public void sendCommitUpdates() {
         for (Message.Append next = commitUpdates.takeAny(); next != null; next = commitUpdates.takeAny()) {
             transport.send(group, next);
@@ -112,7 +115,10 @@ public final class Outbox {
         }
     }
 
-    /** Returns the time until the delayed commit updates must be sent, or {@link Long#MAX_VALUE} if there are none. */
+    /**
+     * Returns the time until the delayed announcements of the commit index must be sent, or {@link Long#MAX_VALUE} if
+     * there are none.
+     */
     public long restNanos(long nowNanos) {
         return commitUpdates.restNanos(nowNanos);
     }

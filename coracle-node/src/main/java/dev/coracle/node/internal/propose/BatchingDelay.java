@@ -2,59 +2,64 @@ package dev.coracle.node.internal.propose;
 
 /**
  * Delays a leader's proposals when more are about to arrive, so that one disk write and one message can carry them all.
- * Confined to the loop.
+ * Used only by the node's event loop.
  *
- * <p>Callers that send their next command as soon as the previous one is answered all return right after a commit. Two
- * groups of such callers would alternate forever, each waiting for the other's write. So proposals wait until the
+ * <p>Many callers send their next command as soon as the previous one is answered. Without a delay, such callers can
+ * split into two groups that alternate forever, each waiting for the other's write. So new proposals wait until the
  * entries in flight are committed, and the callers of those entries have proposed again.
  *
- * <p>If the callers do not return in time, the delay was wasted. Delaying is then suspended for longer and longer
- * periods, so that wasted delays cost almost nothing in total.
+ * <p>If those callers do not propose again in time, the delay was wasted. Delaying is then suspended for longer and
+ * longer periods, so that wasted delays cost almost nothing in total.
  */
 public final class BatchingDelay {
     /** The longest delay of a proposal, which is about the duration of two writes to a slow disk. */
     private static final long MAX_WAIT_NANOS = 10_000_000;
 
     /**
-     * The delay ends once the callers that are still expected are at most the waiting proposals divided by this number.
+     * A batch of proposals does not wait for the last few callers. It goes ahead once the number of callers still
+     * expected is at most the batch's size divided by this number.
      */
     private static final int STRAGGLER_DIVISOR = 8;
 
     /**
-     * After a commit, its callers are expected to propose again within the commit's duration divided by this number.
+     * Sets how long to wait for callers to send their next proposal after a commit. The wait is the time that the
+     * commit took, divided by this number.
      */
     private static final int RETURN_TIME_DIVISOR = 4;
 
     /** The minimum time that callers are given to propose again after a commit. It allows for two thread wake-ups. */
     private static final long MIN_RETURN_NANOS = 200_000;
 
-    /** The longest suspension after a wasted delay, as a multiple of that delay's length. */
+    /** The upper limit of {@link #pauseFactor}, the back-off after proposals were delayed in vain. */
     private static final int MAX_PAUSE_FACTOR = 1024;
 
-    /** The number of callers that were answered since the last batch was released, and have not proposed again yet. */
+    /**
+     * The number of callers that were answered since the last batch was let through to the log, and have not proposed
+     * again yet.
+     */
     private int expectedCallers;
 
     /**
-     * The number of proposals that arrived since the last batch was released. Older proposals are not delayed again,
-     * even if they did not all fit into that batch.
+     * The number of proposals that arrived since the last batch was let through to the log. Older proposals are not
+     * delayed again, even if they did not all fit into that batch.
      */
     private int arrived;
 
-    /** The time by which the answered callers are expected to have proposed again. */
+    /** The time by which the callers whose proposals were just committed are expected to propose again. */
     private long returnNanos;
 
-    /** The time at which the last batch of proposals was released. */
+    /** The time at which the last batch of proposals was let through to the log. */
     private long releasedNanos;
 
-    /** Whether proposals are being delayed. The next two fields hold the start and the latest end of that delay. */
+    /** Whether proposals are being delayed. The next two fields hold when the delay began and when it must end. */
     private boolean waiting;
 
     private long waitStartNanos;
     private long waitEndNanos;
 
     /**
-     * How long delaying is suspended after a wasted delay, as a multiple of that delay's length. A wasted delay
-     * quadruples the factor and a useful one halves it, so it stays low only if two of three delays are useful.
+     * The back-off after proposals were delayed in vain: no proposal is delayed for this many times the length of that
+     * delay. The factor grows quickly when delays are in vain, and shrinks slowly when they produce larger batches.
      */
     private int pauseFactor = 1;
 
@@ -73,7 +78,7 @@ public final class BatchingDelay {
     }
 
     /**
-     * Tells whether the waiting proposals should be delayed further. Called in each turn of the loop.
+     * Tells whether the waiting proposals should be delayed further. Called in each iteration of the event loop.
      *
      * @param ready the number of proposals that could be added to the log now
      * @param uncommitted the number of proposals that are in the log but not yet committed

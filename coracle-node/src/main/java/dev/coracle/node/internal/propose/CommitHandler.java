@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Matches committed entries with the requests that proposed them, applies configuration changes to the Raft core, and
- * queues the entries for the applier. Confined to the loop.
+ * queues the entries for the state machine. Used only by the node's event loop.
  */
 public final class CommitHandler {
     private static final Logger LOGGER = LoggerFactory.getLogger(Logging.NAME);
@@ -76,7 +76,7 @@ public final class CommitHandler {
 
     /**
      * Queues newly committed entries for the applier. A configuration change, and the entries after it, first wait
-     * until its commit index is on disk.
+     * until the commit index on disk covers the change.
      */
     public void onCommitted(Message.StorageApply apply, long nowNanos) {
         committed.add(apply);
@@ -91,7 +91,10 @@ public final class CommitHandler {
         applier.restore(snapshot);
     }
 
-    /** Queues for the applier the committed entries that are no longer waiting for a commit index to reach the disk. */
+    /**
+     * Queues committed entries for the state machine. It stops at a configuration change that the commit index on disk
+     * does not cover yet.
+     */
     public void releaseCommitted(long nowNanos) {
         Message.StorageApply next = committed.poll();
         while (next != null) {
@@ -101,8 +104,8 @@ public final class CommitHandler {
     }
 
     /**
-     * Queues committed entries for the applier, each with the request that waits for it. Configuration changes take
-     * effect here, in log order; the applier only reports them to the state machine.
+     * Queues committed entries for the state machine, each with the request that waits for it. Configuration changes
+     * take effect here, in log order; the state machine is only told about them later.
      */
     private void queueCommitted(Message.StorageApply apply, long nowNanos) {
         List<Entry> entries = apply.entries();

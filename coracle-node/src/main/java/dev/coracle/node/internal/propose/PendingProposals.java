@@ -11,11 +11,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the requests whose entries were added to the log and are not yet committed. They stay here after a loss of
- * leadership, because only the entry committed at a request's index shows whether the request succeeded. Confined to
- * the loop.
+ * leadership, because only the entry committed at a request's index shows whether the request succeeded. Used only by
+ * the node's event loop.
  */
 public final class PendingProposals {
-    /** The pending requests that no later request has displaced, in ascending order of index. */
+    /**
+     * The pending requests in ascending order of log index, except those whose index was reused for a newer proposal.
+     */
     private final ArrayDeque<Request.Replicated<?>> current = new ArrayDeque<>();
 
     /**

@@ -16,7 +16,7 @@ import java.util.Objects;
 
 /**
  * Adds requests to a leader's log in the order of their arrival. Commands are proposed in batches, and configuration
- * changes one at a time. Confined to the loop.
+ * changes one at a time. Used only by the node's event loop.
  */
 public final class Proposer {
     private final NodeSettings settings;
@@ -116,8 +116,8 @@ public final class Proposer {
     }
 
     /**
-     * Tracks a request whose entry the Raft core has appended. Otherwise the request fails, or waits again if there is
-     * no leader.
+     * Handles the Raft core's answer to a proposal. If the entry was appended, the request is tracked until it commits.
+     * If there is no leader, the request waits again. In all other cases it fails.
      */
     private void handleOutcome(Request.Replicated<?> request, Proposal proposal, int position) {
         switch (proposal.outcome()) {
@@ -135,7 +135,7 @@ public final class Proposer {
                         Failures.of(Failure.Kind.CHANGE_PENDING, "the configuration is joint and must be left first"));
             case REFUSED_NOT_JOINT -> refuse(request, "the configuration is not joint");
             case DROPPED_MALFORMED -> refuse(request, "the change cannot be read");
-            case DROPPED_NO_LEADER -> openRequests.waiting().addLast(request); // The leader was lost during this turn.
+            case DROPPED_NO_LEADER -> openRequests.waiting().addLast(request); // Leader was just lost.
             case DROPPED_NOT_LEADER, DROPPED_NOT_MEMBER ->
                 openRequests.failNotLeader(request, core.status().softState().leader());
             case DROPPED_TRANSFERRING ->

@@ -6,13 +6,13 @@ import dev.coracle.raft.Check;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The period in which a leader knows from its clock alone that no other node leads (thesis §6.4.1). Confined to the
- * loop.
+ * The period in which a leader knows from its clock alone that no other node leads (thesis §6.4.1). Used only by the
+ * node's event loop.
  *
  * <p>After hearing from its leader, a follower grants no vote for one election timeout by its own clock. So once a
  * quorum has answered a round of heartbeats, no other leader can be elected until an election timeout after that round
- * began. The rounds are those of ReadIndex requests (thesis §6.4). The Raft core counts their replies by the current
- * configuration, and starts none until an entry of its term is committed.
+ * began. The lease uses the heartbeat rounds that confirm ReadIndex requests (thesis §6.4). The Raft core takes their
+ * quorum from the current configuration, and starts no round until an entry of its term is committed.
  *
  * <p>The lease is shorter than an election timeout for two reasons. One tick is subtracted, since a follower's first
  * tick may come at once. Only three quarters of the rest count, since a follower's clock may run up to a third faster
@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * time, so sending it ends the lease for the rest of the term. A configuration change suspends the lease until a quorum
  * of the new configuration answers a round.
  *
- * <p>With fast failover, a leader holds a lease only while reads ask for one. At other times it adds a
- * {@link LeaseWaiver} to its heartbeats.
+ * <p>With fast failover, a leader holds a lease only while reads ask for one. At other times it marks its heartbeats
+ * with a {@link LeaseWaiver}, which tells followers that no lease depends on them.
  */
 public final class LeaderLease {
     private final @Nullable Clock clock;
@@ -47,9 +47,9 @@ public final class LeaderLease {
     private boolean demanded;
 
     /**
-     * The time at which the last lease waiver was sent. It is valid only if {@link #waived} is true. Invariant: no
-     * waiver is sent between the start of a lease's heartbeat round and the end of that lease, because any heartbeat in
-     * that period may confirm the round.
+     * The last time at which a heartbeat told a follower that no lease depends on it. It is valid only if
+     * {@link #waived} is true. Invariant: no such heartbeat is sent from the start of the heartbeat round that
+     * establishes a lease until that lease ends. The reply to any heartbeat in that period may count towards the lease.
      */
     private long waivedNanos;
 
@@ -73,8 +73,8 @@ public final class LeaderLease {
     }
 
     /**
-     * Records that a read has asked for the lease. With fast failover, the leader holds a lease only while reads keep
-     * asking.
+     * Records that a read has asked for the lease. If {@code fastFailover} is set, the leader holds a lease only while
+     * reads keep asking, because a lease delays elections.
      */
     void demand() {
         demanded = true;
@@ -82,17 +82,18 @@ public final class LeaderLease {
     }
 
     /**
-     * Tells whether a heartbeat round that starts at this time may establish a lease. With fast failover, a read must
-     * have asked for the lease recently.
+     * Tells whether a heartbeat round that starts at this time may establish a lease. If {@code fastFailover} is set, a
+     * read must have asked for the lease recently.
      */
     boolean mayUseRound(long beganNanos) {
         return !onDemand || (demanded && beganNanos - demandedNanos < lengthNanos);
     }
 
     /**
-     * Decides whether a heartbeat that is sent now carries a {@link LeaseWaiver}. With fast failover it does, once no
-     * read has asked for the lease for two lease lengths: a round may start up to one length after the last read, and
-     * its lease lasts one more.
+     * Decides whether the next heartbeat tells followers that no lease depends on them. They can then vote early if
+     * this leader dies. This is done only with {@code fastFailover}, and only once reads have stopped asking for the
+     * lease. The leader first waits for two lease lengths: one in which a last lease may start, and one for it to
+     * expire.
      */
     public boolean maybeWaive() {
         long nowNanos = now();

@@ -5,9 +5,10 @@ import dev.coracle.raft.Message;
 import java.util.Arrays;
 
 /**
- * A mark on a heartbeat, by which the leader declares that it will not base a {@link LeaderLease} on the reply. The
- * follower may then vote early in a fast failover. The mark is an extra byte in the heartbeat's context, so it cannot
- * be lost or reordered separately. Followers that do not know the mark return the context unread.
+ * A mark on a heartbeat, by which the leader declares that it will not base a {@link LeaderLease} on the reply. If the
+ * leader dies, the follower may then vote without waiting for an election timeout. The mark is an extra byte in the
+ * heartbeat's context, so it cannot be lost or reordered separately. Followers that do not know the mark simply echo
+ * the context.
  */
 public final class LeaseWaiver {
     private static final byte MARK = 'W';
@@ -23,8 +24,8 @@ public final class LeaseWaiver {
     }
 
     /**
-     * Tells whether a heartbeat's context ends with a waiver. The length decides, because the Raft core's own contexts
-     * have 0 or 8 bytes.
+     * Tells whether a heartbeat's context ends with this class's one-byte mark. The Raft core's own contexts have 0 or
+     * 8 bytes, so a marked context has 1 or 9.
      */
     static boolean isIn(Bytes context) {
         int last = context.length() - 1;
@@ -32,8 +33,8 @@ public final class LeaseWaiver {
     }
 
     /**
-     * Removes the waiver from the context of a heartbeat reply, so that the Raft core recognizes its own context. Other
-     * messages are returned unchanged.
+     * Removes this class's one-byte mark from the context of a heartbeat reply, so that the Raft core recognizes its
+     * own context. Other messages are returned unchanged.
      */
     public static Message removeFrom(Message message) {
         if (!(message instanceof Message.HeartbeatReply reply) || !isIn(reply.context())) {

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Serves linearizable reads, which see every write that was acknowledged before they began (thesis §6.4). Each read
  * gets a commit index from the leader, confirmed by a round of heartbeats or by the {@link LeaderLease}. The read runs
- * once the applier has reached that index. Confined to the loop.
+ * once the state machine has reached that index. Used only by the node's event loop.
  */
 public final class LinearizableReads {
     private final NodeSettings settings;
@@ -29,8 +29,8 @@ public final class LinearizableReads {
     private final ApplierQueue applier;
 
     /**
-     * The reads collected in this turn of the loop, which will share one ReadIndex request. Lease reads are collected
-     * in the next list.
+     * The reads collected in this iteration of the event loop, which will share one ReadIndex request. The next list
+     * holds the reads that may be served from the leader's lease.
      */
     private List<Request.Read> turnReads = new ArrayList<>();
 
@@ -39,7 +39,7 @@ public final class LinearizableReads {
     /** The reads that wait for the answer to a ReadIndex request. */
     private final PendingReads pending;
 
-    /** The reads whose read index is known, but whose entry at that index is not yet queued for the applier. */
+    /** The reads whose read index is known, but whose entry at that index is not yet queued for the state machine. */
     private final List<ConfirmedReads> confirmedReads = new ArrayList<>();
 
     private record ConfirmedReads(long index, List<Request.Read> reads) {}
@@ -105,15 +105,16 @@ public final class LinearizableReads {
     }
 
     private void ask(List<Request.Read> asking, boolean leased) {
-        // Read the clock before the heartbeat round starts, so that the lease is never counted from too late a time.
+        // Take the time before the heartbeats are sent. The lease is measured from this time, and a later one would
+        // make it last too long.
         long nowNanos = lease.now();
         long leaseTerm = lease.mayUseRound(nowNanos) ? nodeState.leadingTerm() : 0;
         core.readIndex(pending.ask(asking, ticks.now(), nowNanos, leaseTerm, leased));
     }
 
     /**
-     * Confirms reads from this leader's lease if it has one. A follower asks the leader, which may answer from its
-     * lease.
+     * Serves reads from the leader's lease if possible. If this node is a follower, it asks the leader, which may
+     * answer from its lease.
      */
     private void readFromLease(List<Request.Read> asking) {
         if (nodeState.leader() != id) {
@@ -147,7 +148,7 @@ public final class LinearizableReads {
 
     /**
      * Returns the current term if this node is the leader, and 0 otherwise. It asks the Raft core, since
-     * {@link NodeState} may lag within a turn.
+     * {@link NodeState} may lag behind it.
      */
     private long leadingTermNow() {
         return core.leader() == id ? core.term() : 0;
@@ -192,12 +193,18 @@ public final class LinearizableReads {
         }
     }
 
-    /** Discards confirmed reads that have expired. Otherwise they would pile up while the applier hangs. */
+    /**
+     * Discards reads whose deadline passed while they waited for their read index to be applied. Otherwise they would
+     * pile up while the state machine hangs.
+     */
     public void dropEnded() {
         confirmedReads.removeIf(confirmed -> confirmed.reads().stream().noneMatch(Request::isOpen));
     }
 
-    /** Queues for the applier each read whose read index is already queued, so that the read runs after that entry. */
+    /**
+     * Passes on each read once the entry at its read index is queued for the state machine. The read is queued behind
+     * that entry.
+     */
     public void queueReached() {
         confirmedReads.removeIf(confirmed -> {
             boolean reached = confirmed.index() <= applier.lastIndex();

@@ -8,8 +8,8 @@ import dev.coracle.raft.RawNode;
 
 /**
  * A follower's promise not to vote for one election timeout after it hears from its leader, except in a leadership
- * transfer. The {@link LeaderLease} depends on this promise. The Raft core keeps it while the leader is known. This
- * class also keeps it when the leader is forgotten, as after a restart. Confined to the loop.
+ * transfer. The {@link LeaderLease} depends on this promise. The Raft core enforces it only while it knows the leader.
+ * This class also enforces it when the leader is forgotten, as after a restart. Used only by the node's event loop.
  */
 public final class NoVotePromise {
     private final RawNode core;
@@ -18,22 +18,22 @@ public final class NoVotePromise {
     private final int electionTicks;
 
     /**
-     * The tick of the last message from the leader. It starts at 0 after a restart, and one election timeout earlier on
-     * a new node, which has promised nothing.
+     * The tick of the last message from the leader. This node grants no vote for one election timeout after it. A
+     * restart counts as such a message, but the first start of a new node does not.
      */
     private long promisedAtTick;
 
     /**
-     * The last tick at which a leader may have based a lease on this node: that of the last heartbeat without a waiver,
-     * or of the node's start.
+     * The tick of the last heartbeat on which the leader may have based a lease, or of this node's start. Heartbeats in
+     * which the leader renounces a lease do not count.
      */
     private long leasedAtTick;
 
-    /** The last term whose leader has sent a {@link LeaseWaiver}. */
+    /** The last term in which the leader declared, in a heartbeat, that it bases no lease on this node's reply. */
     private long waivedTerm;
 
     /**
-     * Creates the promise of a starting node.
+     * Creates the instance for a starting node.
      *
      * @param isNew whether the log has no hard state, in which case the node cannot have confirmed a lease; see
      *     {@link #withoutLeaseConfirmation}
@@ -43,16 +43,16 @@ public final class NoVotePromise {
         this.lease = lease;
         this.ticks = ticks;
         this.electionTicks = settings.electionTicks;
-        // A restarted node may have heard from a leader just before it went down, so it starts out bound by the
-        // promise.
+        // A restarted node may have heard from a leader just before it went down, so it must not vote during its first
+        // election timeout.
         this.promisedAtTick = isNew ? -settings.electionTicks : 0;
         this.leasedAtTick = promisedAtTick;
     }
 
     /**
-     * Renews the promise not to vote if the message comes from the current leader, and returns whether it did. Call
-     * this after the Raft core has handled the message. After a renewal, {@link #discardElapsedTicks} must be called in
-     * the same turn of the loop.
+     * If the message comes from the current leader, restarts the period in which this node must not vote, and returns
+     * true. Call this after the Raft core has handled the message. If the result is true, {@link #discardElapsedTicks}
+     * must be called in the same iteration of the event loop.
      */
     public boolean maybeRenew(Message message) {
         boolean isLeaders = message instanceof Message.Heartbeat
@@ -73,8 +73,9 @@ public final class NoVotePromise {
     }
 
     /**
-     * Releases this node from its promise not to vote, and returns whether it did. That is allowed only if the leader
-     * sends lease waivers, and no heartbeat without a waiver has arrived for an election timeout.
+     * Lets this node vote before the election timeout has passed, if no leader lease can depend on it, and returns
+     * whether it did. The leader must have renounced its lease in a heartbeat of this term. Also, no ordinary heartbeat
+     * may have arrived for an election timeout.
      */
     public boolean maybeRelease() {
         boolean free = waivedTerm == core.term() && ticks.now() - leasedAtTick >= electionTicks;
@@ -85,8 +86,8 @@ public final class NoVotePromise {
     }
 
     /**
-     * Discards the ticks that became due before the promise was renewed, for example during a pause of the process.
-     * Counting them afterwards would end the promise before the leader's lease ends.
+     * Discards the ticks that became due before the leader's latest message, for example during a pause of the process.
+     * Counting them afterwards would let this node vote before the leader's lease ends.
      */
     public void discardElapsedTicks() {
         if (lease.isEnabled()) {

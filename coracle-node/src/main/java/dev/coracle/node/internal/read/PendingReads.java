@@ -13,13 +13,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the linearizable reads that wait for the answer to a ReadIndex request (thesis §6.4). Reads that arrive in the
- * same turn of the loop share one request. A request or its answer may be lost, so unanswered reads are retried
- * together under a new request context. Confined to the loop.
+ * same iteration of the event loop share one request. A request or its answer may be lost, so unanswered reads are
+ * retried together under a new request context. Used only by the node's event loop.
  */
 final class PendingReads {
     /**
-     * The length of a ReadIndex request's context, which holds the run id and a sequence number. A lease read's context
-     * has one more byte.
+     * The length of a ReadIndex request's context, which holds a random id of this process run and a sequence number. A
+     * lease read's context has one more byte.
      */
     private static final int CONTEXT_BYTES = 2 * Long.BYTES;
 
@@ -33,8 +33,8 @@ final class PendingReads {
     record Batch(Bytes context, long askedTick, long askedNanos, long leaderTerm, List<Request.Read> reads) {}
 
     /**
-     * A random id for this run of the node. It keeps a late answer to a request from before a restart from being
-     * accepted, since its index would be too old.
+     * A random id that is chosen at each start of the node and sent with each ReadIndex request. It lets the node
+     * ignore a late answer to a request from before a restart, whose read index would be too old.
      */
     private final long runId;
 

@@ -6,7 +6,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A timing wheel that holds the open requests by deadline. Each bucket is a linked list for one slice of time, and is
+ * A timing wheel that holds unfinished requests by deadline. Each bucket is a linked list for one slice of time, and is
  * reused in every revolution. Adding and removing take constant time and allocate nothing. A deadline is noticed at
  * most one slice late.
  */
@@ -61,7 +61,7 @@ final class DeadlineWheel {
         if (slice == lastSlice) {
             return;
         }
-        // Start with the previously visited time slice, because it had not ended at that visit.
+        // Visit the last visited time slice again, because more of its deadlines may have passed since then.
         long from = Math.max(lastSlice, slice - BUCKETS + 1);
         for (long s = from; s <= slice; s++) {
             visit(bucket(s), nowNanos, false, expired);

@@ -8,11 +8,12 @@ import dev.coracle.raft.RawNode;
 import java.util.ArrayDeque;
 
 /**
- * Tracks each request from its arrival in the loop until it ends, enforces its deadline, and holds the requests that
- * cannot start yet. Confined to the loop.
+ * Tracks each request from its arrival in the event loop until it ends, enforces its deadline, and holds the requests
+ * that cannot start yet. Used only by the node's event loop.
  *
  * <p>A waiting request that expires stays in its queue, so code that takes one must check {@link Request#isOpen}. The
- * applier may end a request at any time; the loop calls {@link #forget} for it when the applier returns the work.
+ * thread that applies entries may complete a request at any time. The event loop learns of that later, and then calls
+ * {@link #forget}.
  */
 public final class OpenRequests {
     private final long id;
@@ -20,8 +21,8 @@ public final class OpenRequests {
     private final RequestQueue queue;
 
     /**
-     * Holds every request until {@link #forget} is called for it. Only the wheel ends requests that never get an
-     * answer.
+     * All tracked requests, by deadline, until {@link #forget} is called for them. Nothing else times out a request
+     * that never gets an answer.
      */
     private final DeadlineWheel wheel;
 
@@ -34,12 +35,12 @@ public final class OpenRequests {
      */
     private final ArrayDeque<Request<?>> waitingForLeader = new ArrayDeque<>();
 
-    /** The number of requests that have expired since expired ones were last removed from the waiting queues. */
+    /** The number of requests that have timed out since the waiting queues were last cleared of such requests. */
     private int expiredCount;
 
     /**
-     * The size of the requests that ended in this turn of the loop. It is released to the request queue once a turn,
-     * because callers contend for that queue's counter.
+     * The total size of the requests that ended in this iteration of the event loop. It is subtracted from the request
+     * queue's byte count in one step, because callers' threads contend for that counter.
      */
     private long releasedBytes;
 
@@ -65,7 +66,7 @@ public final class OpenRequests {
         return waitingForLeader;
     }
 
-    /** Stops tracking a request that has ended, and releases its share of the limit on pending bytes. */
+    /** Stops tracking a request that has ended, so that its size no longer counts towards {@code maxPendingBytes}. */
     public void forget(Request<?> request) {
         if (wheel.remove(request)) {
             releasedBytes += request.sizeBytes;
@@ -100,7 +101,10 @@ public final class OpenRequests {
                         "another leader's entry was committed at index " + request.index()));
     }
 
-    /** Fails a request with an unknown outcome, because a leader's snapshot has replaced the log at its index. */
+    /**
+     * Fails a request and reports its outcome as unknown, because a leader's snapshot has replaced the log at its
+     * index.
+     */
     public void failSkipped(Request.Replicated<?> request) {
         fail(
                 request,
@@ -112,8 +116,8 @@ public final class OpenRequests {
     }
 
     /**
-     * Fails the requests whose deadline has passed, and releases the bytes of all ended requests. Called at the end of
-     * each turn of the loop.
+     * Fails the requests whose deadline has passed, and frees the room that ended requests took in the request queue.
+     * Called at the end of each iteration of the event loop.
      */
     public void endTurn(long nowNanos) {
         wheel.expire(nowNanos, this::expire);
@@ -145,8 +149,8 @@ public final class OpenRequests {
     }
 
     /**
-     * Removes expired requests from the waiting queues once they may make up half of them. Otherwise they would pile up
-     * while there is no leader.
+     * Removes expired requests from the waiting queues when up to half of the queued requests may have expired.
+     * Otherwise they would pile up while there is no leader.
      */
     private void sweepWaiting() {
         if (expiredCount > (waiting.size() + waitingForLeader.size()) / 2) {

@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A caller's request to the node. The loop owns it, but the applier may complete it just as the loop expires it. An
- * atomic flag therefore ensures that it ends only once.
+ * A caller's request to the node. The thread that applies entries may complete it just as the node's event loop times
+ * it out. An atomic flag ensures that only one of them ends it.
  */
 public abstract class Request<T extends @Nullable Object> {
     private static final Logger LOGGER = LoggerFactory.getLogger(Logging.NAME);
@@ -91,8 +91,8 @@ public abstract class Request<T extends @Nullable Object> {
     }
 
     /**
-     * Reopens the request after its reply ran out of memory, because the caller may not have been notified. The error
-     * stops the node, which then keeps trying to fail the request.
+     * Marks the request as unfinished again after its callback threw {@link OutOfMemoryError}, because the caller may
+     * not have been notified. The error stops the node, which then keeps trying to fail the request.
      */
     private OutOfMemoryError reopened(OutOfMemoryError error) {
         open = true;
@@ -114,12 +114,12 @@ public abstract class Request<T extends @Nullable Object> {
             super(deadlineNanos, dataBytes, reply);
         }
 
-        /** Records the time at which the loop took this request from the queue. */
+        /** Records the time at which the event loop took this request from the queue. */
         public final void setArrivedNanos(long nowNanos) {
             arrivedNanos = nowNanos;
         }
 
-        /** Returns the time at which the loop took this request from the queue. */
+        /** Returns the time at which the event loop took this request from the queue. */
         public final long arrivedNanos() {
             return arrivedNanos;
         }
@@ -144,7 +144,7 @@ public abstract class Request<T extends @Nullable Object> {
             return true;
         }
 
-        /** Ends the request with its result. The applier calls this after it has applied the request's entry. */
+        /** Ends the request with its result. Called after the request's entry has been applied. */
         public abstract void finish();
     }
 
@@ -185,7 +185,7 @@ public abstract class Request<T extends @Nullable Object> {
         public final @Nullable ConfChange confChange;
         public final @Nullable ConfChangeV2 confChangeV2;
 
-        /** The context to store in the log entry, or null for none. */
+        /** Extra data to store in the log entry along with the change, or null for none. */
         public final byte @Nullable [] context;
 
         /** The configuration that must be in effect when the change is proposed, or null for any. */
@@ -207,7 +207,10 @@ public abstract class Request<T extends @Nullable Object> {
             this.context = context;
         }
 
-        /** Records the configuration that resulted from the change. The applier later completes the request with it. */
+        /**
+         * Records the configuration that resulted from the change. The caller receives it once the entry has been
+         * applied.
+         */
         public void setResult(ConfState configuration) {
             result = configuration;
         }
@@ -262,7 +265,7 @@ public abstract class Request<T extends @Nullable Object> {
         }
     }
 
-    /** A request that the leader of a given term steps down. */
+    /** A request that tells this node to step down if it is the leader in a given term. */
     public static final class StepDown extends Request<Long> {
         public final long term;
 
@@ -272,7 +275,7 @@ public abstract class Request<T extends @Nullable Object> {
         }
     }
 
-    /** A request that a follower forgets its leader. */
+    /** A request that tells this follower to forget its leader, so that it can vote for another node. */
     public static final class ForgetLeader extends Request<Boolean> {
         public ForgetLeader(long deadlineNanos, Reply<? super Boolean> reply) {
             super(deadlineNanos, 0, reply);
@@ -288,7 +291,7 @@ public abstract class Request<T extends @Nullable Object> {
 
     /** A request to take a snapshot. */
     public static final class TakeSnapshot extends Request<SnapshotMetadata> {
-        /** The index that the snapshot must cover: the commit index when the loop took the request. */
+        /** The index that the snapshot must cover: the commit index when the event loop took the request. */
         public long minIndex;
 
         public TakeSnapshot(long deadlineNanos, Reply<? super SnapshotMetadata> reply) {

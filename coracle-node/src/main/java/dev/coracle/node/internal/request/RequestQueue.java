@@ -8,8 +8,8 @@ import org.jctools.queues.atomic.MpscAtomicArrayQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The queue in which callers' requests wait for the loop. It limits the number of queued requests, and the total size
- * of all requests that have not ended.
+ * The queue in which callers' requests wait for the event loop. It limits the number of queued requests, and the total
+ * size of all requests that have not ended.
  */
 public final class RequestQueue {
     private final MpscAtomicArrayQueue<Request<?>> queue;
@@ -45,7 +45,7 @@ public final class RequestQueue {
                     Failures.of(Failure.Kind.OVERLOADED, "the queue of " + queue.capacity() + " requests is full"));
             return;
         }
-        // Check again, because the node may have stopped since the first check. The loop may then never see this
+        // Check again, because the node may have stopped since the first check. The event loop may then never see this
         // request, or may already have proposed it.
         if (lifecycle.hasStopped()) {
             request.fail(
@@ -58,15 +58,17 @@ public final class RequestQueue {
     }
 
     /**
-     * Removes and returns the next request, or null if there is none. The loop must {@link #release} the request's
-     * bytes when it has ended.
+     * Removes and returns the next request, or null if there is none. When the request has ended, the caller must pass
+     * its size to {@link #release}.
      */
     @Nullable
     public Request<?> poll() {
         return queue.poll();
     }
 
-    /** Subtracts the size of ended requests from the total, which makes room for new ones. */
+    /**
+     * Subtracts the size of ended requests from the total size of unfinished requests, which makes room for new ones.
+     */
     void release(long bytes) {
         openBytes.addAndGet(-bytes);
     }

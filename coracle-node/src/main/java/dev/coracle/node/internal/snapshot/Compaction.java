@@ -10,13 +10,13 @@ import dev.coracle.raft.Status;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Releases the log entries that a snapshot has made unnecessary. It keeps enough entries that a follower which is
- * slightly behind, or is receiving a snapshot, does not need another snapshot. Confined to the loop.
+ * Discards the log entries that a snapshot has made unnecessary. It keeps enough entries that a follower which is
+ * slightly behind, or is receiving a snapshot, does not need another snapshot. Used only by the node's event loop.
  */
 public final class Compaction {
     /**
-     * For a follower that has stalled after receiving a snapshot, the log keeps up to this many times
-     * {@code snapshotBytes}.
+     * Limits the log that is kept for a follower which was sent a snapshot but is not catching up. The limit is this
+     * many times the setting {@code snapshotBytes}.
      */
     private static final int STALLED_FACTOR = 8;
 
@@ -33,8 +33,8 @@ public final class Compaction {
     private boolean hasNewSnapshot;
 
     /**
-     * Whether the last compaction kept extra entries that a follower or a running read still needed. If so, compaction
-     * is retried later.
+     * Whether the last compaction kept extra entries that a follower or a disk read in progress still needed. If so,
+     * compaction is retried later.
      */
     private boolean retainsForFollowers;
 
@@ -66,7 +66,10 @@ public final class Compaction {
         return low >= end ? low : store.lowestWithin(settings.group, low, end, settings.snapshotBytes);
     }
 
-    /** Records that the log has a newer snapshot of this size, so that the next {@link #compact} releases entries. */
+    /**
+     * Records that the log has a newer snapshot of this size, so that the next {@link #compact} discards the entries
+     * that it covers.
+     */
     void snapshotAdvanced(long bytes) {
         hasNewSnapshot = true;
         stateBytes = bytes;
@@ -87,11 +90,12 @@ public final class Compaction {
     }
 
     /**
-     * Releases the entries that the snapshot covers and that no follower needs any more. Called in each turn of the
-     * loop.
+     * Discards the entries that the snapshot covers and that no follower needs any more. Called in each iteration of
+     * the event loop.
      */
     public void compact() {
-        // Check in every tick while the log grows and may fill the disk. Otherwise once per election timeout is enough.
+        // Retry compaction in every tick while the log is growing, since it may fill the disk. Otherwise once per
+        // election timeout is enough.
         int pauseTicks = log.lastIndex() == checkedLastIndex ? settings.electionTicks : 1;
         if (!hasNewSnapshot && (!retainsForFollowers || ticks.now() - checkedAtTick < pauseTicks)) {
             return;
@@ -99,14 +103,15 @@ public final class Compaction {
         long end = log.snapshotMetadata().index() + 1;
         long first = firstForCatchUp();
         Status status = core.status();
-        // A follower counts as caught up only when a new snapshot is taken. Merely reaching the previous snapshot is
-        // not enough, since the next compaction could leave the follower behind again.
+        // Stop keeping entries for a follower only when a new snapshot is taken and the follower needs nothing before
+        // the index "first". Reaching the previous snapshot is not enough, since the next compaction could leave it
+        // behind again.
         receivers.update(status, hasNewSnapshot ? first : Long.MAX_VALUE);
         long kept = first;
         for (Status.PeerProgress peer : status.progress()) {
             kept = keepFor(peer, kept, end);
         }
-        // The log also keeps the entries that are being read from disk, so it may compact less than requested.
+        // Entries that are being read from disk are kept, so the log may be compacted less than requested.
         long upTo = log.compact(kept - 1);
         hasNewSnapshot = false;
         retainsForFollowers = upTo < first - 1;
@@ -119,14 +124,14 @@ public final class Compaction {
     }
 
     /**
-     * Returns the index of the oldest entry to keep. That is {@code kept}, lowered to the first entry that the peer
-     * lacks, unless the entries from there up to {@code end} would take too much space.
+     * Returns the index of the oldest entry to keep, taking one more peer into account. If the peer lacks entries
+     * before {@code kept}, the result is lowered to include them, provided that they do not take too much space.
      */
     private long keepFor(Status.PeerProgress peer, long kept, long end) {
         long bytes = settings.checkpoints ? stateBytes : 0;
         long mayLack = peer.match() + 1;
-        // If a member has not answered this leader yet, its match index is unknown. It may lack even entries before its
-        // next index.
+        // A match index of 0 means that the peer has not answered this leader yet. Its next index is then only a guess,
+        // and it may also lack earlier entries.
         long lacks = peer.match() == 0 ? peer.next() : mayLack;
         SnapshotReceivers.Receiver receiver = receivers.get(peer.id());
         if (receiver != null) {
@@ -135,7 +140,8 @@ public final class Compaction {
             mayLack = receiver.needed;
             lacks = receiver.needed;
         }
-        // Keep no more bytes than are still spare, which is half of what would be spare without these entries.
+        // The entries kept for a peer must not be larger than the log's remaining free space. So they never use more
+        // than half of the space that is available to them.
         bytes = Math.min(bytes, store.spareBytes());
         long low = Math.max(mayLack, log.firstIndex());
         if (bytes <= 0 || low >= kept || low > lacks) {

@@ -17,37 +17,44 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which stored snapshots to delete: old ones, and those that the log never recorded. Confined to the loop.
+ * Decides which stored snapshots to delete: old ones, and those that were stored but never used. Used only by the
+ * node's event loop.
  *
  * <p>Invariant: the Raft core sees an {@code InstallSnapshot} message only if its snapshot is in the store and is not
  * being deleted. Two transfers may store the same snapshot, so a deletion after the first message may remove the data
- * of the second. A message that may be affected waits here until the snapshot writer has checked that its data exists.
+ * of the second. In that case the second message waits here until its data has been checked to exist.
  */
 public final class SnapshotCleanup {
     private enum Presence {
         CERTAIN,
         UNCERTAIN,
-        /** The running cleanup checks whether the snapshot is still in the store. */
+        /** A cleanup task is currently checking whether the snapshot is still in the store. */
         BEING_CHECKED
     }
 
     private final int keptSnapshots;
 
-    /** The snapshots that are recorded in the log, or are about to be, and have not been purged. */
+    /** The snapshots whose metadata is in the log, or is about to be written to it. Purged snapshots are left out. */
     private final NavigableSet<EntryId> recorded =
             new TreeSet<>(Comparator.comparingLong(EntryId::index).thenComparingLong(EntryId::term));
 
-    /** The snapshots that were stored since the last cleanup, and must be deleted unless the log records them. */
+    /**
+     * The snapshots that were stored since the last cleanup, which the next cleanup deletes unless their metadata has
+     * been written to the log.
+     */
     private final Set<EntryId> stored = new LinkedHashSet<>();
 
-    /** The newest snapshot in use, up to which the next cleanup purges old snapshots; null if no purge is due. */
+    /**
+     * The newest snapshot in use, or null if no purge is due. The next cleanup deletes surplus snapshots that are older
+     * than this one.
+     */
     private @Nullable EntryId purgeUpTo;
 
-    /** The highest index of any snapshot that was deleted because the log had not recorded it. */
+    /** The highest index of any snapshot that was deleted because it was stored but never used. */
     private long discardedUpTo;
 
     /**
-     * The next {@code InstallSnapshot} message for the Raft core, or null. {@code presence} tells whether its data is
+     * The next {@code InstallSnapshot} message for the Raft core, or null. The next field tells whether its data is
      * known to exist.
      */
     private Message.@Nullable InstallSnapshot waiting;
@@ -60,13 +67,13 @@ public final class SnapshotCleanup {
     }
 
     /**
-     * Deletes the snapshots that were stored but not recorded in the log before a restart. Called before any agent or
-     * transport uses the store.
+     * Deletes the snapshots whose data was stored before a restart, but whose metadata never reached the log. Called
+     * before anything else uses the store.
      */
     public void recover(SnapshotStore store, long group, StoredLog log) throws StorageException {
         if (log.recoveredState().isEmpty()) {
-            // A node without a term is never sent a snapshot. If one exists, the log was lost, and the snapshot may be
-            // the only remaining copy of the data. Delete nothing.
+            // The log has no hard state, and a node in that state is never sent a snapshot. If a snapshot exists
+            // anyway, the log was lost, and the snapshot may be the only remaining copy of the data. Delete nothing.
             return;
         }
         for (EntryId id : store.list(group)) {
@@ -109,12 +116,14 @@ public final class SnapshotCleanup {
         return message.snapshot().metadata().id();
     }
 
-    /** Registers a stored snapshot. The next cleanup deletes it unless the log has recorded it by then. */
+    /**
+     * Registers a stored snapshot. The next cleanup deletes it unless its metadata has been written to the log by then.
+     */
     void onStored(EntryId id) {
         stored.add(id);
     }
 
-    /** Protects a snapshot from deletion, because its record is about to be written to the log. */
+    /** Protects a snapshot from deletion, because its metadata is about to be written to the log. */
     public void onRecorded(EntryId id) {
         recorded.add(id);
     }
@@ -131,8 +140,8 @@ public final class SnapshotCleanup {
     }
 
     /**
-     * Starts a cleanup, and returns the work for the snapshot writer. Every snapshot that the log will still record
-     * must have been passed to {@link #onRecorded} first.
+     * Starts a cleanup, and returns a task that says which snapshots to delete. Call {@link #onRecorded} first for
+     * every snapshot whose metadata is about to be written to the log, or it may be deleted.
      */
     SnapshotWork.Clean begin() {
         EntryId wanted = waiting == null ? null : idOf(waiting);
@@ -155,8 +164,8 @@ public final class SnapshotCleanup {
     }
 
     /**
-     * Finishes a cleanup. If the waiting message's snapshot turned out to be deleted, the message is dropped, and the
-     * leader sends the snapshot again.
+     * Finishes a cleanup. If an {@code InstallSnapshot} message was held back and its snapshot turns out to be deleted,
+     * the message is dropped. The leader then sends the snapshot again.
      */
     void finish(SnapshotWork.Cleaned result) {
         underWay = false;

@@ -24,9 +24,9 @@ import dev.coracle.raft.SnapshotMetadata;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Leads a snapshot through its steps: the applier pins the state, the snapshot writer stores it, and the storage writer
- * records it in the log. Confined to the loop, so it calls only the thread-safe methods of the state machine and the
- * stores.
+ * Coordinates the three steps of taking a snapshot, each done by a different worker: capturing the state machine's
+ * state, writing it to the snapshot store, and appending the snapshot's metadata to the log. Used only by the node's
+ * event loop, so it calls only the thread-safe methods of the state machine and the stores.
  */
 public final class SnapshotCoordinator {
     private final long group;
@@ -80,7 +80,8 @@ public final class SnapshotCoordinator {
 
     /** Handles one result of the snapshot writer, if there is one, and returns the number of results handled. */
     public int takeResult() {
-        // A finished snapshot must be recorded in the log, which needs room for one more write.
+        // The metadata of a finished snapshot must be written to the log, so wait while the queue of disk writes is
+        // full.
         if (!writes.hasRoom()) {
             return 0;
         }
@@ -96,8 +97,8 @@ public final class SnapshotCoordinator {
     private void onSnapshotOutcome(SnapshotWork.Outcome result) {
         SnapshotMetadata snapshot = result.snapshot();
         if (snapshot.index() < schedule.newest().index()) {
-            // A newer snapshot has arrived from the leader meanwhile. The waiting requests are answered once that
-            // snapshot is recorded.
+            // A newer snapshot has arrived from the leader meanwhile. Callers that asked for a snapshot are answered
+            // once that one is in the log.
             schedule.cancel();
             cleanup.onStored(snapshot.id());
         } else if (result instanceof SnapshotWork.Written written) {
@@ -117,7 +118,7 @@ public final class SnapshotCoordinator {
         if (written.failure() != null) {
             endSnapshot("it could not be written: " + written.failure(), snapshot);
         } else if (snapshot.index() == schedule.newest().index()) {
-            // This snapshot replaces a file with the same index, which the log has already recorded.
+            // This snapshot rewrites an existing one with the same index, so its metadata is already in the log.
             endSnapshot(null, snapshot);
         } else {
             schedule.advanceTo(snapshot, written.bytes());
@@ -126,18 +127,19 @@ public final class SnapshotCoordinator {
         }
     }
 
-    /** Completes a snapshot of this node once its record is durable in the log. */
+    /** Completes a snapshot of this node once its metadata is durable in the log. */
     public void onRecorded(SnapshotMetadata snapshot) {
         // The snapshot is ignored if a newer one from the leader was recorded in the meantime.
         if (log.advanceSnapshot(snapshot)) {
-            // Take the larger size rather than the sum, because both sizes include the copied files.
+            // Take the larger size rather than the sum, because both sizes may include the state machine's own snapshot
+            // files.
             compaction.snapshotAdvanced(Math.max(schedule.writtenBytes(), stateMachine.snapshotFileBytes()));
         }
         cleanup.onInUse(snapshot.id());
         endSnapshot(null, snapshot);
     }
 
-    /** Passes the state that the applier has pinned to the snapshot writer. */
+    /** Passes a captured, unchanging view of the state machine to the worker that writes it as a snapshot. */
     public void onPinned(ApplyWork.Pin pin) {
         PinnedState pinned = pin.pinned;
         if (pinned == null) {
@@ -146,7 +148,7 @@ public final class SnapshotCoordinator {
         handToSnapshotWriter(new SnapshotWork.Write(pinned));
     }
 
-    /** Notes that the core has accepted a leader's snapshot, whose record is about to be written to the log. */
+    /** Called when the Raft core has accepted a leader's snapshot, whose metadata is about to be written to the log. */
     public void onReceived(SnapshotMetadata snapshot) {
         schedule.receive(snapshot);
         cleanup.onRecorded(snapshot.id());
@@ -181,15 +183,18 @@ public final class SnapshotCoordinator {
         }
     }
 
-    /** Starts the deletion of old snapshots, and a new snapshot or a verification, if they are due. */
+    /**
+     * Starts whichever of these is due: deleting old snapshots, taking a new snapshot, or checking that the newest one
+     * is readable.
+     */
     public void startDueWork(long nowNanos) {
         beginCleaning();
         beginSnapshot(nowNanos);
     }
 
     private void beginCleaning() {
-        // Wait while the core has pending output or a snapshot is in progress. In either case a stored snapshot may be
-        // about to be recorded, and must not be deleted.
+        // Wait while the Raft core has pending output or a snapshot is in progress. In either case a stored snapshot
+        // that looks unused may be about to enter the log, and must not be deleted.
         if (cleanup.isDue() && !core.hasReady() && !schedule.isUnderWay()) {
             handToSnapshotWriter(cleanup.begin());
         }

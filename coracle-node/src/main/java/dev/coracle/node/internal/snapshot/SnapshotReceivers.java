@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the followers that were sent a snapshot, until they have caught up with the entries after it. If those entries
- * were compacted meanwhile, a follower would need another snapshot, possibly again and again. Confined to the loop.
+ * were compacted meanwhile, a follower would need another snapshot, possibly again and again. Used only by the node's
+ * event loop.
  */
 final class SnapshotReceivers {
     /** A follower counts as stalled if its lag has not shrunk for this many election timeouts. */
@@ -51,8 +52,8 @@ final class SnapshotReceivers {
     }
 
     /**
-     * Updates the progress of each tracked follower. A follower is no longer tracked if it has left, if its transfer
-     * failed, or if it has installed the snapshot and needs no entry before {@code caughtUp}.
+     * Updates the progress of each tracked follower. A follower is no longer tracked if it has left the cluster, if its
+     * transfer failed, or if it has installed the snapshot and needs no entry before {@code caughtUp}.
      */
     void update(Status status, long caughtUp) {
         receivers.entrySet().removeIf(each -> {

@@ -9,7 +9,7 @@ import java.util.List;
 /**
  * Decides when the next snapshot is due, and holds the requests that wait for one. At most one snapshot is in progress
  * at a time. A verification, which checks that the newest snapshot is still readable, also counts as a snapshot in
- * progress. Confined to the loop.
+ * progress. Used only by the node's event loop.
  */
 public final class SnapshotSchedule {
     /** Snapshots up to this size are cheap, so {@code snapshotGrowthPercent} does not delay the next one. */
@@ -21,8 +21,8 @@ public final class SnapshotSchedule {
     private final int growthPercent;
 
     /**
-     * Whether the application set the entry limit explicitly, so that it applies however little the log has grown. The
-     * next field says the same of the byte limit.
+     * Whether reaching {@code snapshotEntries} triggers a snapshot regardless of {@code snapshotGrowthPercent}. That is
+     * so if the application set the former but not the latter. The next field does the same for {@code snapshotBytes}.
      */
     private final boolean exactEntries;
 
@@ -31,7 +31,7 @@ public final class SnapshotSchedule {
 
     /**
      * The waiting snapshot requests, in ascending order of {@code minIndex}. Invariant: a request succeeds only with a
-     * recorded snapshot that covers its {@code minIndex}.
+     * durable snapshot whose index is at least the request's {@code minIndex}.
      */
     private final List<Request.TakeSnapshot> waiting = new ArrayList<>();
 
@@ -41,8 +41,8 @@ public final class SnapshotSchedule {
     private long bytesSince;
 
     /**
-     * The start of the interval for timed snapshots. The first {@link #isDue} after the node's start or after a
-     * snapshot sets it.
+     * The time from which the interval to the next periodic snapshot is measured. It is set by the first call of
+     * {@link #isDue} after the node starts, and again after each snapshot.
      */
     private long sinceNanos;
 
@@ -51,7 +51,7 @@ public final class SnapshotSchedule {
     /** The size of the last snapshot that this node wrote, or 0 if it is not known. */
     private long writtenBytes;
 
-    /** The newest snapshot that is recorded in the log, or whose record is queued for writing. */
+    /** The newest snapshot whose metadata is in the log, or is queued to be written to it. */
     private SnapshotMetadata newest;
 
     /**
@@ -61,8 +61,8 @@ public final class SnapshotSchedule {
     private boolean obsolete;
 
     /**
-     * Whether a snapshot transfer has failed since the last snapshot or verification. A verification is then due at
-     * {@code verifyAtNanos}.
+     * Whether sending a snapshot has failed since the newest one was taken or last checked. If so, the node checks at
+     * {@code verifyAtNanos} that the snapshot is still readable.
      */
     private boolean transferFailed;
 
@@ -116,8 +116,8 @@ public final class SnapshotSchedule {
     }
 
     /**
-     * Schedules a verification of the newest snapshot after a failed transfer. Most failures are the receiver's fault,
-     * so all failures within one election timeout share one verification.
+     * Schedules a check that the newest snapshot is still readable, because sending it has failed. Most failures are
+     * the receiver's fault, so all failures within one election timeout share one check.
      */
     public void onTransferFailed(long nowNanos) {
         if (!transferFailed && !underWay) {
@@ -145,7 +145,7 @@ public final class SnapshotSchedule {
     }
 
     /**
-     * Makes a new snapshot due even if no entry was applied since the newest one. Does nothing while a snapshot is in
+     * Schedules a new snapshot even if no entry was applied since the newest one. Does nothing while a snapshot is in
      * progress.
      */
     void forceReplacement() {
@@ -162,8 +162,8 @@ public final class SnapshotSchedule {
     }
 
     /**
-     * Makes a new snapshot due, for a member that is missing from the newest snapshot's configuration. Does nothing
-     * while a snapshot is in progress.
+     * Schedules a new snapshot, because a member needs one but is not in the newest snapshot's configuration. Does
+     * nothing while a snapshot is in progress.
      */
     void demand() {
         demanded = !underWay;
@@ -183,7 +183,9 @@ public final class SnapshotSchedule {
         writtenBytes = bytes;
     }
 
-    /** Records a snapshot from the leader as the newest one, and restarts the counting towards the next snapshot. */
+    /**
+     * Records a snapshot from the leader as the newest one, and restarts the counters that trigger the next snapshot.
+     */
     void receive(SnapshotMetadata snapshot) {
         newest = snapshot;
         writtenBytes = 0;

@@ -22,8 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The agent that does the slow work on the snapshot store: it writes pinned states, verifies snapshots, and deletes
- * unneeded ones.
+ * The worker that does the slow operations on the snapshot store. It writes new snapshots, checks that stored ones are
+ * readable, and deletes unneeded ones.
  */
 public final class SnapshotWriter extends ApplicationAgent {
     private static final Logger LOGGER = LoggerFactory.getLogger(Logging.NAME);
@@ -134,7 +134,10 @@ public final class SnapshotWriter extends ApplicationAgent {
         }
     }
 
-    /** Counts the bytes written, and refuses further writes once the closing node has abandoned the snapshot writer. */
+    /**
+     * Counts the bytes written, and refuses further writes once the node has been closed without waiting for this
+     * snapshot.
+     */
     private final class CountedOutput extends FilterOutputStream {
         private long bytes;
 

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Holds committed entries, in log order, until they may be applied. A configuration change waits until a commit index
- * that covers it is on disk, and later entries wait with it. Confined to the loop.
+ * that covers it is on disk, and later entries wait with it. Used only by the node's event loop.
  *
  * <p>Invariant: once a configuration has taken effect on a node, a restart never goes back to an older one. The
  * operator may have discarded the disks of removed members, and the older configuration would wait for those members
@@ -39,9 +39,9 @@ public final class CommittedEntries {
     }
 
     /**
-     * Tells whether a message is a snapshot that must be dropped because committed entries are still waiting here. The
-     * Raft core would adopt the snapshot's configuration at once, and later apply the older waiting change on top of
-     * it. The leader sends the snapshot again.
+     * Tells whether a message is an {@code InstallSnapshot} that must be dropped, because a committed configuration
+     * change is still waiting here. The Raft core would adopt the snapshot's configuration at once, and later apply the
+     * older change on top of it. The leader sends the snapshot again.
      */
     public boolean wouldBeOvertakenBy(Message message) {
         return message instanceof Message.InstallSnapshot && !waiting.isEmpty();

@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The agent that reads log entries from disk when they are no longer cached, so that the loop does not block on the
- * read.
+ * The worker that reads log entries from disk when they are no longer cached, so that the event loop does not block on
+ * the read.
  */
 public final class EntryReader extends NodeAgent {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);

@@ -16,11 +16,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Submits writes to the storage writer and tracks the unfinished ones, to apply back-pressure and to detect a hung
- * disk. Confined to the loop.
+ * disk. Used only by the node's event loop.
  *
  * <p>A write that only advances the commit index is postponed, since a stored commit index merely speeds up a restart.
- * It goes out with the next write, at the next tick, or with the next snapshot record, which must never be ahead of the
- * stored commit index.
+ * It is submitted with the next write, or at the next tick. It also accompanies a snapshot's metadata, because a
+ * snapshot must never be ahead of the stored commit index.
  */
 public final class OutstandingWrites {
     private final SpscAtomicArrayQueue<WriteWork> writes;
@@ -31,20 +31,20 @@ public final class OutstandingWrites {
     private final long hangTicks;
 
     /**
-     * The number of submitted writes that the loop has not taken back. Callers check {@link #hasRoom} first, so it
-     * exceeds {@code maxOutstanding} by at most one.
+     * The number of writes that were submitted and that {@link #takeDone} has not returned yet. It exceeds
+     * {@code maxOutstanding} by at most one, because callers check {@link #hasRoom} first.
      */
     private int count;
 
     /** The last hard state that was submitted to the storage writer. */
     private HardState state;
 
-    /** A newer hard state that differs only in its commit index and has not been submitted yet, or null. */
+    /** A hard state whose write was postponed because only its commit index has changed, or null. */
     private @Nullable HardState postponed;
 
     /**
-     * Whether all finished writes have also been synced. The storage writer skips the sync for a write that has no
-     * responses.
+     * Whether all finished writes have also been synced. A write is not synced if no message, such as an
+     * acknowledgement, is waiting for it.
      */
     private boolean allDurable = true;
 
@@ -52,8 +52,8 @@ public final class OutstandingWrites {
     private long durableCommit;
 
     /**
-     * Whether a hard state has been written since the start. {@code stateDurable} tells whether one is durable, so that
-     * a restart would not mistake this node for a new one.
+     * Whether a hard state has been written since this node started. The next field tells whether any hard state is
+     * durable; until then, the node would look like a new one after a restart.
      */
     private boolean stateWritten;
 
@@ -67,8 +67,8 @@ public final class OutstandingWrites {
         this.state = recovered;
         this.stateDurable = !recovered.isEmpty();
         this.durableCommit = storedCommit;
-        // Recovery may have raised the commit index above the stored one. It must be written before a snapshot or a
-        // configuration relies on it.
+        // Recovery may have raised the commit index above the one on disk. Remember to write the higher one, since a
+        // snapshot or a configuration change may come to rely on it.
         this.postponed = recovered.commit() > storedCommit ? recovered : null;
         this.writes = channels.writes();
         this.written = channels.written();
@@ -87,8 +87,8 @@ public final class OutstandingWrites {
     }
 
     /**
-     * Tells whether more entries may be written. Entries may use only half of the write limit, so that a slow disk does
-     * not hold up heartbeats, votes and reads.
+     * Tells whether more entries may be written. Entries may use only half of the queue of disk writes, so that a slow
+     * disk does not hold up heartbeats, votes and reads.
      */
     public boolean hasRoomForEntries() {
         return count < maxOutstanding / 2;
@@ -107,8 +107,8 @@ public final class OutstandingWrites {
     }
 
     /**
-     * Postpones a write that changes at most the commit index, unless its responses must wait for earlier writes.
-     * Returns whether it did; the caller then treats the write as finished.
+     * Postpones a write that changes nothing but the commit index, and returns whether it did. The caller then treats
+     * the write as finished. A write with messages attached is postponed only if all earlier writes are durable.
      */
     public boolean maybePostpone(Message.StorageAppend append) {
         HardState next = append.hardState();
@@ -155,8 +155,8 @@ public final class OutstandingWrites {
     }
 
     /**
-     * Submits the newest commit index to be written and synced. One such write may exceed the limit on outstanding
-     * writes.
+     * Submits the newest commit index to be written and synced. Unlike other writes, this one may be submitted when
+     * {@link #hasRoom} is false.
      *
      * @param atLeast an index that the Raft core has committed, which the written commit index must cover
      */
@@ -168,8 +168,8 @@ public final class OutstandingWrites {
     }
 
     /**
-     * Submits the log record of a snapshot, together with any postponed commit index. The caller must have checked
-     * {@link #hasRoom}.
+     * Submits a snapshot's metadata to be written to the log, together with any postponed commit index. The caller must
+     * have checked {@link #hasRoom}.
      */
     public void add(SnapshotMetadata snapshot) {
         HardState next = postponed == null ? HardState.EMPTY : postponed;

@@ -41,8 +41,8 @@ public final class Recovery {
             hardState = new HardState(1, settings.firstLeader, 0);
         }
         if (hardState.isEmpty() && found.snapshot().index() == 0) {
-            // A node's first write ends with a hard state. Without one, nothing was synced or acknowledged, so any
-            // entries can be discarded.
+            // There is no hard state, so the node's very first write never completed. Nothing was synced or
+            // acknowledged, and any entries can be discarded.
             found = new LogStore.Recovered(
                     hardState, found.snapshot(), List.of(found.terms().get(0)), 0);
         }

@@ -18,14 +18,17 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jctools.queues.atomic.SpscAtomicArrayQueue;
 
 /**
- * The agent that writes to the log. It appends all queued writes and then syncs once for the whole batch. Writes that
+ * The worker that writes to the log. It appends all queued writes and then syncs once for the whole batch. Writes that
  * arrive during a sync form the next batch; the writer never waits for more.
  */
 public final class StorageWriter extends NodeAgent {
     /** An upper bound for the bytes that a log record adds to its entry. */
     private static final int RECORD_BYTES = 32;
 
-    /** An upper bound for the size of a write's hard state and snapshot records, without the snapshot's member ids. */
+    /**
+     * An upper bound for the bytes that a hard state and a snapshot's metadata take in the log, not counting the
+     * snapshot's member ids.
+     */
     private static final int STATE_BYTES = 512;
 
     /** An upper bound for the size of one member id in a snapshot record. */
@@ -38,8 +41,8 @@ public final class StorageWriter extends NodeAgent {
     private final SpscAtomicArrayQueue<WriteWork> finished;
 
     /**
-     * The index up to which the loop allows entries to be released. It bypasses the write queue, which is blocked when
-     * a full disk most needs the space.
+     * The index up to which log entries may be deleted. It is not passed through the write queue, because that queue is
+     * blocked when the disk is full, which is just when deleting matters most.
      */
     private final AtomicLong releasableIndex;
 
@@ -83,7 +86,7 @@ public final class StorageWriter extends NodeAgent {
         while (bytes < maxBatchBytes) {
             WriteWork next = work.peek();
             if (next == null || !log.makeRoom(group, maxBytes(next))) {
-                // If the disk is full, the write stays in the queue, and a later turn tries it again.
+                // If the disk is full, the write stays in the queue, and is tried again later.
                 break;
             }
             work.poll();
@@ -91,7 +94,8 @@ public final class StorageWriter extends NodeAgent {
                 Message.StorageAppend message = append.message();
                 write(message);
                 bytes += size(message.entries());
-                // A write without responses acknowledges nothing, so it need not be durable yet (thesis §10.2.1).
+                // Sync only for a snapshot, or if messages such as acknowledgements are waiting for this write (thesis
+                // §10.2.1).
                 mustSync |=
                         !message.responses().isEmpty() || !message.snapshot().isEmpty();
             } else if (next instanceof WriteWork.Record record) {
@@ -170,8 +174,8 @@ public final class StorageWriter extends NodeAgent {
     }
 
     /**
-     * Releases the entries that a snapshot from the leader has replaced. For this node's own snapshots, the loop
-     * decides what to release.
+     * Lets the log store delete the entries that a snapshot from the leader has replaced. After this node's own
+     * snapshots, the event loop decides what to delete.
      */
     private void release(WriteWork done) throws StorageException {
         if (done instanceof WriteWork.Append append

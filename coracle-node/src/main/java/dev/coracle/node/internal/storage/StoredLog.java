@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The Raft core's view of the stored log. It knows the terms of all entries, and caches the newest entries in memory.
- * The {@link EntryReader} fetches older entries from disk while the loop continues; they do not displace cached
- * entries. Confined to the loop.
+ * The {@link EntryReader} fetches older entries from disk while the event loop continues; they do not displace cached
+ * entries. Used only by the node's event loop.
  *
  * <pre>
  *   compacted | on disk only            | on disk and in memory |  only in the core: not stored yet
@@ -34,7 +34,10 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 public final class StoredLog implements Storage {
-    /** The capacity of the entry reader's queue. Further disk reads wait in this class. */
+    /**
+     * The capacity of the queue of disk reads for the {@link EntryReader}. When it is full, further reads wait in this
+     * class.
+     */
     public static final int FETCH_CAPACITY = 64;
 
     /** The approximate memory that an entry needs in addition to its encoded size. */
@@ -55,8 +58,8 @@ public final class StoredLog implements Storage {
     private final long storedCommit;
 
     /**
-     * The index of the snapshot from which the node started. The log store may not have verified the entries up to this
-     * index.
+     * The index of the snapshot from which the node started. The log store might not have checked for damage in the
+     * entries up to this index.
      */
     private final long recoveredIndex;
 
@@ -68,12 +71,12 @@ public final class StoredLog implements Storage {
 
     private long tailBytes;
 
-    /** The size of the entries appended since the last {@link #evictUsed}. */
+    /** The size of the entries appended since the last call of {@link #evictUsed}. */
     private long newBytes;
 
     /**
-     * The running disk reads, by the id of the follower that needs the entries, or by {@link RawNode#APPLY_THREAD} for
-     * the state machine. The next map holds the finished reads under the same keys.
+     * The disk reads in progress, keyed by the id of the follower that needs the entries. A read for the state machine
+     * has the key {@link RawNode#APPLY_THREAD}. The next map holds the finished reads under the same keys.
      */
     private final Map<Long, FetchWork> fetching = new LinkedHashMap<>();
 
@@ -125,7 +128,7 @@ public final class StoredLog implements Storage {
     }
 
     /**
-     * Extends the log backwards with the entries before the recovered snapshot that the store still has. Call this
+     * Makes the entries before the recovered snapshot available again, as far as they are still on disk. Call this
      * once, after the Raft core is created, because a new core treats every entry in the log as not yet applied.
      */
     public void includeRetained() {
@@ -135,8 +138,8 @@ public final class StoredLog implements Storage {
         }
         terms = TermIndex.of(retained, lastIndex());
         Check.that(terms.holds(snapshot.id()), "the retained entries do not lead to snapshot %d", snapshot.index());
-        // Never offer entry 1, so that a new member always starts from the snapshot. Operators rely on this to get past
-        // an old command that can no longer be applied.
+        // Always treat entry 1 as compacted, so that a new member always starts from the snapshot. Operators rely on
+        // this to get past an old command that can no longer be applied.
         terms.compact(1);
     }
 
@@ -172,7 +175,8 @@ public final class StoredLog implements Storage {
     }
 
     /**
-     * Tells whether enough entries were appended since the last {@link #evictUsed} to make another call worth its cost.
+     * Tells whether enough entries were appended since the last {@link #evictUsed} to make another eviction from the
+     * cache worth its cost.
      */
     public boolean mayHoldUsedEntries() {
         return settings.usedLogCacheBytes < settings.logCacheBytes
@@ -256,8 +260,8 @@ public final class StoredLog implements Storage {
     // ---- reading entries from disk
 
     /**
-     * Stores the result of a finished disk read, and returns the fetch request that the Raft core must now be told to
-     * retry.
+     * Stores the entries of a finished disk read. Returns the Raft core's original request for them, which the caller
+     * passes to the core so that it asks again.
      */
     public EntryFetch onFetched(FetchWork work) {
         fetching.remove(work.fetch.to());

@@ -8,7 +8,7 @@ import dev.coracle.raft.SnapshotMetadata;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A work item that the loop sends to the applier, and gets back when it is done. */
+/** A work item that the event loop sends to the worker that runs the state machine, and gets back when it is done. */
 public sealed interface ApplyWork {
     /**
      * The outcome of a committed configuration change.
@@ -22,8 +22,8 @@ public sealed interface ApplyWork {
     final class Entries implements ApplyWork {
         public final Message.StorageApply message;
         /**
-         * The request that waits for each entry, or null at that position if none does. The array itself is null if no
-         * entry has a request.
+         * For each entry, the request that proposed it on this node, or null. The array itself is null if no entry has
+         * such a request.
          */
         public final Request.@Nullable Replicated<?> @Nullable [] requests;
         /** The outcomes of the configuration changes among the entries, in log order. */
@@ -39,15 +39,15 @@ public sealed interface ApplyWork {
         }
     }
 
-    /** Reads to serve. The entries that they must see are earlier in the applier's queue. */
+    /** Reads to serve. The entries that they must see are earlier in the state machine's queue. */
     record Reads(List<Request.Read> reads) implements ApplyWork {}
 
-    /** Tells the applier to restore the state machine from a durable snapshot. */
+    /** A task that restores the state machine from a durable snapshot. */
     record Restore(SnapshotMetadata snapshot) implements ApplyWork {}
 
     /**
-     * Tells the applier to pin the current state for a snapshot. The applier sets {@code pinned} before it returns the
-     * item.
+     * A task that captures an unchanging view of the state machine, from which a snapshot will be written. The view is
+     * stored in {@code pinned}.
      */
     final class Pin implements ApplyWork {
         @Nullable

@@ -4,9 +4,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jctools.queues.atomic.SpscAtomicArrayQueue;
 
 /**
- * The queues between the loop and the other agents, and the callbacks that wake those agents.
+ * The queues between the event loop and its background workers, and the callbacks that wake those workers.
  *
- * @param releasableIndex the index up to which the storage writer may release log entries
+ * @param releasableIndex the index up to which the storage writer may delete log entries
  */
 public record Channels(
         SpscAtomicArrayQueue<WriteWork> writes,

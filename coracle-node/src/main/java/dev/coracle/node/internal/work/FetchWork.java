@@ -5,8 +5,8 @@ import dev.coracle.raft.EntryFetch;
 import java.util.List;
 
 /**
- * A request from the loop to the entry reader for the log entries in [low, high). The reader returns it with the
- * entries.
+ * A request from the event loop to read the log entries in [low, high) from disk. A background worker fills in the
+ * entries and hands the request back.
  */
 public final class FetchWork {
     public final EntryFetch fetch;
@@ -15,7 +15,8 @@ public final class FetchWork {
     public final long maxSize;
 
     /**
-     * Whether a snapshot can be sent instead of these entries, so that a failure to read them does not stop the node.
+     * Whether these entries are dispensable, because a snapshot can be sent instead. If so, a failure to read them does
+     * not stop the node.
      */
     public final boolean optional;
 

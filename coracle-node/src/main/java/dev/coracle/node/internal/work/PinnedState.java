@@ -5,8 +5,8 @@ import dev.coracle.raft.SnapshotMetadata;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * A state that the applier has pinned for the snapshot writer. The thread that succeeds in {@link #claim} must close
- * it.
+ * An unchanging view of the state machine from which a snapshot is written, with that snapshot's metadata. The thread
+ * whose call of {@link #claim} returns true must close the view.
  */
 public final class PinnedState {
     public final SnapshotMetadata metadata;
@@ -18,14 +18,14 @@ public final class PinnedState {
         this.state = state;
     }
 
-    /** Returns true to the first caller only, who must then close the pinned state. */
+    /** Returns true to the first caller only, who must then close {@link #state}. */
     public boolean claim() {
         return claimed.compareAndSet(false, true);
     }
 
     /**
-     * Closes the pinned state unless another thread has claimed it. Used when the node stops before the snapshot is
-     * written.
+     * Closes {@link #state} unless another thread has taken it over with {@link #claim}. Used when the node stops
+     * before the snapshot is written.
      */
     public void drop() {
         if (claim()) {

@@ -5,9 +5,9 @@ import dev.coracle.raft.SnapshotMetadata;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A work item that the loop sends to the snapshot writer. */
+/** A work item that the event loop sends to the snapshot writer. */
 public sealed interface SnapshotWork {
-    /** Tells the snapshot writer to store a pinned state as a snapshot. */
+    /** Tells the snapshot writer to store a captured view of the state machine as a snapshot. */
     record Write(PinnedState pinned) implements SnapshotWork {}
 
     /** Tells the snapshot writer to check that a stored snapshot can be read to its end. */
@@ -16,16 +16,16 @@ public sealed interface SnapshotWork {
     /**
      * Tells the snapshot writer to delete snapshots.
      *
-     * @param unrecorded the snapshots to delete because the log does not record them
-     * @param newest the snapshot up to which old snapshots are purged, or null for no purge
-     * @param wanted a snapshot whose presence the result reports, or null
+     * @param unrecorded the snapshots to delete because they were stored but never used
+     * @param newest surplus snapshots older than this one are deleted, or null for no purge
+     * @param wanted a snapshot to look for afterwards, so that the result can tell whether it still exists, or null
      */
     record Clean(
             List<EntryId> unrecorded,
             @Nullable EntryId newest,
             @Nullable EntryId wanted) implements SnapshotWork {}
 
-    /** A result that the snapshot writer sends back to the loop. */
+    /** A result that the snapshot writer sends back to the event loop. */
     sealed interface Result {}
 
     /** The result of a {@link Clean}, which tells whether its {@code wanted} snapshot is in the store. */
