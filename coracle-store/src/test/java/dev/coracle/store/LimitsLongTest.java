@@ -172,7 +172,7 @@ class LimitsLongTest {
         }
         assertThat(failureOf(last)).isInstanceOfSatisfying(RaftException.class, failure -> {
             assertThat(failure.kind()).isEqualTo(RaftException.Kind.OVERLOADED);
-            assertThat(failure.certainty()).isEqualTo(RaftException.Certainty.NOT_DONE);
+            assertThat(failure.certainty()).isEqualTo(RaftException.Certainty.RETRY);
         });
         assertThat(accepted).hasSizeGreaterThanOrEqualTo(atLeast);
         assertThat(accepted.stream().map(LimitsLongTest::failureOf).filter(Objects::nonNull).limit(1))
