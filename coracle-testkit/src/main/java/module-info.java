@@ -1,4 +1,7 @@
-/** Whole clusters in simulated time under every fault, and a checker of what their clients saw. */
+/**
+ * Runs whole Raft clusters in simulated time under injected faults, and checks that the clients' histories are
+ * linearizable.
+ */
 module dev.coracle.testkit {
     requires transitive dev.coracle;
     requires transitive dev.coracle.sim;

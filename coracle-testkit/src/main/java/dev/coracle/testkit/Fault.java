@@ -22,7 +22,10 @@ public enum Fault {
     ISOLATE,
     /** A host receives no messages from the other hosts, but they still receive its messages. */
     DEAF,
-    /** A leader gets requests but receives no messages, until the others are so far ahead that it needs a snapshot. */
+    /**
+     * The leader still gets client requests, but no messages from other members. This lasts until the others are so far
+     * ahead that it needs a snapshot.
+     */
     LEAVE_BEHIND,
     /** The network splits into two groups of hosts that cannot reach each other. */
     PARTITION,
@@ -90,7 +93,10 @@ public enum Fault {
     DEMOTE,
     /** A learner becomes a voter. */
     PROMOTE,
-    /** Two voters are demoted at once. The joint configuration is left only later, possibly by another leader. */
+    /**
+     * Two voters are demoted at once, which puts the cluster into joint consensus. It stays there for a while, possibly
+     * across a change of leader.
+     */
     JOINT,
     /** Leadership is handed to another member. */
     TRANSFER,
@@ -104,13 +110,22 @@ public enum Fault {
     SNAPSHOT,
     /** A new member joins while an existing member is slowly writing a snapshot. */
     JOIN_AMID_SNAPSHOT,
-    /** Queries, checks, codecs, snapshots and listeners of one member throw exceptions and errors, for a while. */
+    /**
+     * For a while, application code on one member throws at random: in queries, command validation, codecs, snapshots
+     * and listeners.
+     */
     APPLICATION_THROWS,
     /** The state machine of one member hangs for a while. */
     HANGING_MACHINE,
-    /** A member moves, and its old address goes to another cluster that has the same name and possibly another kind. */
+    /**
+     * A member moves to a new address, and a second cluster with the same name starts at the old address. The second
+     * cluster may run a different program.
+     */
     SECOND_CLUSTER,
-    /** The first member loses its disk, and a supervisor keeps restarting it as the founder of a cluster. */
+    /**
+     * The member that created the cluster loses its disk. A supervisor keeps restarting it with settings that create a
+     * new cluster.
+     */
     EMPTY_FOUNDER,
     /** An operator promotes a learner that cannot store entries. */
     WRONG_PROMOTION,
@@ -130,8 +145,8 @@ public enum Fault {
     /** A firewall resets the connections of some or all hosts to a running leader, and refuses new connections. */
     REFUSALS,
     /**
-     * The next checkpoints of a state machine throw, some of them when they are half written. This fault and the
-     * following ones need {@link Simulation#ofRegistersOnDisk}.
+     * The next checkpoints (snapshots made of files) of a state machine throw, some when they are half written. This
+     * fault and the following ones need {@link Simulation#ofRegistersOnDisk}.
      */
     FAILED_CHECKPOINT,
     /** A host loses its power while it takes or receives a checkpoint. */
@@ -144,9 +159,12 @@ public enum Fault {
     ROTTEN_CHECKPOINT,
     /** A file of a checkpoint disappears. */
     LOST_CHECKPOINT_FILE,
-    /** A member restarts on a file system that does not support hard links for a while. */
+    /** A member restarts, and for a while its file system does not support hard links. */
     NO_HARD_LINKS,
-    /** While a cluster migrates its state from the heap to the disk, one member goes back to the heap for a while. */
+    /**
+     * During an upgrade from in-memory state machines to on-disk ones, one member is rolled back to the in-memory
+     * version for a while.
+     */
     BACK_TO_HEAP,
     /** Reading one file of the leader's checkpoint fails for a while. */
     UNREADABLE_CHECKPOINT,

@@ -41,15 +41,18 @@ public enum Invariant {
     /** No member finds one of its own invariants broken. */
     OWN_INVARIANTS,
     /**
-     * A member that runs on a copy of a data directory stops, provided that a running member knows what the original
-     * did after the copy was made.
+     * A member that was started on a copy of another data directory must stop. This is required only if some running
+     * member has seen the original directory in use after the copy was made.
      */
     COPIES_REFUSED,
     /** No member rejects its files as damaged unless a fault has damaged them. */
     SOUND_DISK_ACCEPTED,
     /** After all faults have ended, all members run, catch up and answer requests within {@link Simulation#CALM}. */
     RECOVERY,
-    /** The history of the clients' operations is linearizable, and stale reads keep their weaker promise. */
+    /**
+     * The history of the clients' operations is linearizable. Stale reads may see older states, but only states that
+     * really existed.
+     */
     LINEARIZABILITY,
     /** The simulation itself runs without an unexpected exception. */
     SIMULATION,
@@ -63,13 +66,13 @@ public enum Invariant {
     /** After a restart, a member's log has at most one configuration change after its commit index. */
     ONE_PENDING_CHANGE,
     /**
-     * The voters change only if each promoted member, and a majority of the new voters, have stored the entries that
-     * were committed before.
+     * The set of voters changes only if the entries committed so far are stored on each promoted member and on a
+     * majority of the new voters.
      */
     NEW_VOTERS_STORE,
     /**
-     * No request is served by the wrong cluster. A founder that has lost its disk stays stopped once a member of its
-     * original cluster has contacted it.
+     * No request is served by the wrong cluster. Also, if a member loses its disk and creates a new cluster by mistake,
+     * it stops for good when its original cluster contacts it.
      */
     CLUSTERS_APART,
     /**
@@ -78,28 +81,28 @@ public enum Invariant {
      */
     MAJORITY_SERVES,
     /**
-     * A member that stops because a command throws names the command's entry. Once that entry is skipped, neither the
-     * command nor a retry of it is applied.
+     * If a command throws in {@code apply}, the member stops and reports the command's log index. After the operator
+     * has configured that entry to be skipped, neither the command nor a retry of it is applied.
      */
     SKIPPED_ONCE,
     /**
-     * A verification covers all commands that were acknowledged before it, and reports no difference between equal
-     * states.
+     * {@code Raft.verify}, which compares the members' states, includes all commands acknowledged before the call. It
+     * never reports equal states as different.
      */
     EQUAL_STATES_VERIFY,
     /**
-     * No member has to apply an entry that needs a newer version of the application than the member runs. All members
-     * require the same level of Coracle at an entry, and that level is high enough for the entry's command.
+     * No member has to apply an entry that needs a newer application version than the member runs. Also, at each entry
+     * all members agree on the minimum Coracle feature level, and that level is high enough for the entry's command.
      */
     VERSIONS_SUFFICE,
     /**
-     * A lock of a store has at most one valid hold, unless a clock jumps, the hold's key is deleted, or the cluster is
-     * restored.
+     * At most one holder of a lock believes that it holds the lock. This need not be true if a clock jumps, someone
+     * deletes the holder's key, or the cluster is restored to an older state.
      */
     ONE_VALID_HOLD,
     /**
-     * A later hold of a lock has a higher fencing token, and the guard of an earlier hold fails. The only exception is
-     * a restore after which the wall clock has gone back.
+     * Each holder of a lock gets a higher fencing token than the previous holder, whose conditional writes then fail.
+     * The only exception is a cluster that is restored on a host whose wall clock is behind.
      */
     TOKENS_RISE,
     /**
@@ -110,14 +113,19 @@ public enum Invariant {
     WATCHES_COMPLETE,
     /** A key with a TTL or a lease is removed after its time has run out, and never earlier. */
     KEYS_EXPIRE,
-    /** The methods of a store throw, interrupt threads and report lost holds as their documentation says. */
+    /**
+     * The methods of a store behave as documented when they throw, interrupt a thread, or report that a lock was lost.
+     */
     STORE_CONTRACT,
     /**
-     * A state machine on disk is used only while it is open. Its member closes it once, and only when no state is
-     * pinned.
+     * A state machine on disk is used only while it is open. Its member closes it exactly once, after closing all
+     * snapshots and digests taken from it.
      */
     OPEN_BEFORE_USE,
-    /** A member whose state machine is on the heap never receives a checkpoint, and never starts from one. */
+    /**
+     * A member with an in-memory state machine never receives or starts from a checkpoint, which is the snapshot format
+     * of on-disk state machines.
+     */
     NO_CHECKPOINT_ON_HEAP,
     /** After all faults have ended, a member keeps one checkpoint and no remains of other checkpoints. */
     ONE_CHECKPOINT_KEPT,
@@ -127,10 +135,14 @@ public enum Invariant {
      */
     ROOM_SUFFICES,
     /**
-     * A request whose application code hangs blocks at most one member. A request whose code throws stops no member.
-     * A query that ends its member's process costs two members at most, or one if its client repeats no lost queries.
+     * One harmful request cannot take down the cluster. If its application code hangs, it blocks at most one member; if
+     * that code throws, no member stops. A query that crashes its process kills at most two members, or one if the
+     * client does not resend unanswered queries.
      */
     HARM_STAYS_LOCAL,
-    /** After a change of leader, locks are taken and handed over about as soon as other writes succeed, whatever the TTL is. */
+    /**
+     * After a change of leader, locks can be acquired and released about as soon as ordinary writes succeed again,
+     * however long their lease TTL is.
+     */
     LOCKS_FOLLOW_THE_LEADER
 }

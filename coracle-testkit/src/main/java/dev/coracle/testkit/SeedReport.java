@@ -33,7 +33,7 @@ public record SeedReport(
         long framesLost,
         Checkpoints checkpoints) {
     /**
-     * The numbers of checkpoints in a run.
+     * Counts of the checkpoints in a run. A checkpoint is the snapshot of an on-disk state machine.
      *
      * @param taken the checkpoints that a state machine created
      * @param sent the checkpoints that arrived at another member

@@ -70,7 +70,7 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
         return cluster;
     }
 
-    /** Sets the receiver of the diary, which has one line of text for each notable event of a host or member. */
+    /** Sets a callback that gets a line of text for each notable event of a host or member. */
     public void setDiary(Consumer<String> newDiary) {
         processes.setDiary(newDiary);
     }
@@ -104,8 +104,8 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
     }
 
     /**
-     * Starts the founder of a cluster. If a member on one of the hosts {@code companions} already has a cluster, the
-     * founder joins that cluster instead. If the host's disk has data, the member resumes from it.
+     * Starts a member that creates a new cluster. If a member on one of the hosts {@code companions} is already in a
+     * cluster, it joins that cluster instead. If its disk has data, it resumes from that data.
      */
     public void startFounder(int host, List<Integer> companions) {
         cluster.startFounder(host, companions);
@@ -140,8 +140,8 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
     }
 
     /**
-     * Deletes the data directory of a running member, as an operator might by mistake. The member is then paused for 20
-     * ms. After that time, its log checks that its files exist before it acknowledges anything.
+     * Deletes the data directory of a running member, as an operator might by mistake. Then pauses the member for 20
+     * ms, so that its periodic check for missing log files is due before it acknowledges anything else.
      */
     public void removeDirectory(int host) {
         cluster.removeDirectory(host);

@@ -59,7 +59,7 @@ public final class SimulatedStore implements AutoCloseable {
         return stores.member(host);
     }
 
-    /** Returns a store that is connected to all members from a new process, on a host without a member. */
+    /** Starts a client process on a new host, and returns a {@code Store} that connects from there to all members. */
     public Store connect() {
         return stores.connect(processes.bootClient());
     }

@@ -21,9 +21,9 @@ import org.jspecify.annotations.Nullable;
  * Runs a cluster under random faults. One seed determines the cluster's size and settings, the clients' requests, the
  * faults and their times.
  *
- * <p>After about five hundred client actions, all faults end. Within {@link #CALM} the cluster must then recover: it
- * has a leader, every member runs, has caught up and answers the workload's last queries, and all states are equal. The
- * history of the clients must be linearizable.
+ * <p>After about five hundred client actions, all faults end. The cluster must then recover within {@link #CALM}: it
+ * must have a leader, and every member must run, catch up and answer {@link Workload#lastQueries}. Finally, all
+ * members' states must be equal, and the clients' history must be linearizable.
  *
  * <p>A simulation is immutable. Several threads may use it at once if its workloads are independent of each other.
  *
@@ -72,11 +72,12 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
 
     /**
      * Like {@link #ofRegisters}, but the registers are in a {@link dev.coracle.DiskStateMachine} on the simulated
-     * disks. Runs have fewer actions, and include the faults of checkpoints. A quarter of the seeds begin on the heap
-     * and move to the disk by a rolling upgrade.
+     * disks. Runs have fewer client actions, and also inject faults into checkpoints (snapshots made of files). A
+     * quarter of the seeds start with in-memory state machines and switch to on-disk ones in a rolling upgrade.
      */
     public static Simulation<?, ?, ?> ofRegistersOnDisk() {
-        // A leader sends a checkpoint only if the missing log is larger than the state, so the commands are padded.
+        // Pad the commands to make the log large. A leader sends a follower its state only if that is smaller than the
+        // entries that the follower lacks.
         return new Simulation<>(
                 (seed, options) -> new WorkloadRun<>(new RegisterWorkload(500), seed, options, true),
                 EnumSet.allOf(Fault.class),
@@ -97,8 +98,9 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
     }
 
     /**
-     * Returns a simulation of the members of a {@link dev.coracle.store.Store}, and of processes that use its locks,
-     * elections, maps and counters. These processes suffer faults too, which {@link #only} counts as operations.
+     * Returns a simulation of a {@link dev.coracle.store.Store} cluster and of client processes that use its locks,
+     * elections, maps and counters. Faults are injected into the client processes too. To select those faults with
+     * {@link #only}, use its {@code operationNumbers} argument.
      */
     public static Simulation<?, ?, ?> ofSharedStructures() {
         return new Simulation<>(StoreRun::new, EnumSet.allOf(Fault.class), 0, Plan.ALL, null);
@@ -120,8 +122,9 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
     }
 
     /**
-     * Returns a copy of this simulation that runs only some of a seed's faults and operations. Each argument is a list
-     * of numbers such as {@code 3,7-9}, or {@code all}. {@link #diary} and {@link #shrink} report these numbers.
+     * Returns a copy of this simulation that runs only some of a seed's faults and client operations. Both are numbered
+     * in the order in which they occur. Each argument is a list such as {@code 3,7-9}, or {@code all}. {@link #diary}
+     * and {@link #shrink} report these numbers.
      */
     public Simulation<C, R, S> only(String faultNumbers, String operationNumbers) {
         Plan chosen = new Plan(Plan.parse("faults", faultNumbers), Plan.parse("operations", operationNumbers));
@@ -146,8 +149,8 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
     }
 
     /**
-     * Like {@link #run(long)}, and passes to {@code calls} the names of the API methods that were called during the
-     * faults.
+     * Like {@link #run(long)}, but also tells {@code calls} which API methods were called while faults were being
+     * injected.
      */
     SeedReport run(long seed, Consumer<Set<String>> calls) {
         return quietly(() -> {

@@ -15,7 +15,9 @@ public final class Violation extends AssertionError {
         this(invariant, text, cause, null);
     }
 
-    /** Creates a violation that also has a {@link #picture} of the history that is wrong. */
+    /**
+     * Creates a violation with a {@link #picture}: an HTML page that shows the operations that are not linearizable.
+     */
     public Violation(Invariant invariant, String text, @Nullable Throwable cause, @Nullable String picture) {
         super(text, cause);
         this.invariant = invariant;
@@ -27,7 +29,9 @@ public final class Violation extends AssertionError {
         return invariant;
     }
 
-    /** Returns an HTML page that draws the wrong part of the clients' history, if the history is not linearizable. */
+    /**
+     * If the clients' history is not linearizable, returns an HTML page with a timeline of the offending operations.
+     */
     public Optional<String> picture() {
         return Optional.ofNullable(picture);
     }

@@ -58,7 +58,10 @@ public final class AppendOnlyList<V> implements Model<List<V>, AppendOnlyList.In
         return input instanceof Read;
     }
 
-    /** Every list that was read is a prefix of the longest one, so the longest gives the order of the appends. */
+    /**
+     * Accepts only states that agree with the longest list that any read returned. Lists only grow, so that read fixes
+     * the order of the appends.
+     */
     @Override
     public Predicate<List<V>> viable(List<@Nullable List<V>> outputs) {
         List<V> longest = List.of();

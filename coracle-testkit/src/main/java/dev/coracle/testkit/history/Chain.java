@@ -18,7 +18,8 @@ final class Chain<V> extends AbstractList<V> {
     private final int size;
     private final int hash;
     /**
-     * The last prefix that this chain was found to fit. Longer chains then need to compare only their newer elements.
+     * Caches the last {@code Prefix} whose {@code fits} returned true for this list. For a list that extends this one,
+     * {@code fits} then compares only the added elements.
      */
     private @Nullable Prefix<V> fitted;
 
@@ -105,8 +106,8 @@ final class Chain<V> extends AbstractList<V> {
     }
 
     /**
-     * A list against which chains are tested. A chain fits if it is a prefix of this list, or this list is a prefix of
-     * it.
+     * A fixed list to compare chains with. {@code fits} returns true if either the chain or this list is a prefix of
+     * the other.
      */
     static final class Prefix<V> {
         private final List<V> elements;

@@ -37,15 +37,15 @@ public final class CheckResult<I, O extends @Nullable Object> {
     }
 
     /**
-     * Returns, for each partition, an order of its operations that explains all outputs. A stale read stands at the
-     * position whose state it saw. An operation with an unknown outcome appears only if the explanation uses it, and a
-     * retried operation appears once. Partitions for which no order was found are not in the map.
+     * Returns a linearization for each partition (see {@link Model#partition}) for which one was found. A stale read is
+     * listed at the point whose state it saw. An operation with an unknown outcome is listed only if the linearization
+     * needs it. A retried operation is listed once.
      */
     public Map<Object, List<Operation<I, O>>> orders() {
         return orders;
     }
 
-    /** If the history is not linearizable, returns the smallest part that was found to be wrong by itself. */
+    /** If the history is not linearizable, returns a small subset of its operations that is enough to show this. */
     public Optional<WrongPart<I, O>> wrongPart() {
         return Optional.ofNullable(wrongPart);
     }

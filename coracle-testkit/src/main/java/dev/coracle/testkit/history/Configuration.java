@@ -5,42 +5,50 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node of the {@link Search}: the set of effects that have been placed in the order so far, and the model's state
- * after them. Configurations are equal if they have the same required effects and the same state. They may still differ
- * in their optional effects; see {@link #dominates}.
+ * A node of the {@link Search} for a linearization: the operations that are linearized so far, and the model's state
+ * after them. Answered operations are <em>required</em>, and unanswered ones are <em>optional</em>. {@code equals}
+ * compares only the required operations and the state; {@link #dominates} compares the optional ones.
  */
 final class Configuration<S extends @Nullable Object> {
     /**
-     * The index of the first required effect that is not placed yet. Required effects are sorted by their end times.
+     * The index of the first answered operation that is not linearized yet. Answered operations are sorted by their end
+     * times.
      */
     final int rank;
     /**
-     * A bit set of the required effects after {@link #rank} that are already placed. Bit i of word w stands for the
-     * effect {@code (rank / 64 + w) * 64 + i}. The last word is not zero.
+     * A bit set of the answered operations after index {@link #rank} that are already linearized. Bit i of word w
+     * stands for the operation at index {@code (rank / 64 + w) * 64 + i}. The last word is not zero.
      */
     final long[] placed;
-    /** A bit set of the optional effects that are placed. The last word is not zero. */
+    /** A bit set of the unanswered operations that the linearization includes so far. The last word is not zero. */
     final long[] used;
-    /** For each replica, the index of its first stale read that is not placed yet. */
+    /** For each replica, the index of its first stale read that is not linearized yet. */
     final int[] nextStaleReads;
 
     final S state;
     final @Nullable Configuration<S> parent;
     /**
-     * The effects that were placed since {@link #parent}, in order. A required effect is given by its index, and an
-     * optional effect by the bitwise complement of its index.
+     * The operations that were linearized since {@link #parent}, in order. An answered operation is stored as its
+     * index, and an unanswered one as {@code ~index}.
      */
     final int[] steps;
 
     private final int hash;
 
     /**
-     * The lowest rank among the configurations from which one step leads to this one; -1 for a starting configuration.
+     * The search may reach this node from several parents. This is the lowest {@link #rank} among them, or -1 for a
+     * root of the search.
      */
     int fromRank;
-    /** How many of the three groups of this configuration's successors the search has examined. */
+    /**
+     * The search expands a node in three stages (see {@code Search.follow}). This is the number of stages that are
+     * done.
+     */
     int stage;
-    /** An equal configuration that was found earlier and uses other optional effects, or null. */
+    /**
+     * An earlier search node that is equal to this one but includes different unanswered operations; null if there is
+     * none.
+     */
     @Nullable
     Configuration<S> earlierEqual;
 
@@ -72,8 +80,8 @@ final class Configuration<S extends @Nullable Object> {
     }
 
     /**
-     * Tells whether this configuration has used no optional effect that the equal configuration {@code other} has not.
-     * Every continuation of {@code other} is then possible from here too.
+     * Tells whether the unanswered operations that this search node includes are a subset of those in {@code other}, an
+     * equal node. If so, every continuation of {@code other} is possible from this node too.
      */
     boolean dominates(Configuration<S> other) {
         return Bits.contains(other.used, used);

@@ -46,7 +46,10 @@ final class Effect<I, O extends @Nullable Object> {
         this.end = answered.stream().mapToLong(Operation::end).min().orElse(Long.MAX_VALUE);
     }
 
-    /** Groups operations with their retries into effects, in the order of their first attempts. */
+    /**
+     * Creates one {@code Effect} for each operation together with its retries. The result is in the order of the first
+     * attempts.
+     */
     static <I, O extends @Nullable Object> List<Effect<I, O>> of(List<Operation<I, O>> operations) {
         Map<Integer, List<Operation<I, O>>> attempts = new LinkedHashMap<>();
         for (Operation<I, O> operation : operations) {
@@ -94,7 +97,7 @@ final class Effect<I, O extends @Nullable Object> {
         return null;
     }
 
-    /** Returns the attempt that represents this effect in reports: the first answered one, or else the first. */
+    /** Returns the attempt to show in reports: the first one that was answered, or the first one if none was. */
     Operation<I, O> representative() {
         return isRequired() ? answered.get(0) : attempts.get(0);
     }

@@ -13,8 +13,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Draws the wrong part of a history as a self-contained HTML page, together with the concurrent operations on the same
- * partition. Each client has a row, and each operation is a bar from its call to its end.
+ * Draws the operations that make a history non-linearizable as a self-contained HTML page, together with concurrent
+ * operations on the same key or object. Each client has a row, and each operation is a bar from its call to its end.
  */
 public final class HistoryPicture {
     private static final int MAX_SHOWN = 200;
@@ -60,7 +60,7 @@ public final class HistoryPicture {
         this.part = part;
     }
 
-    /** Returns the HTML page for a wrong part, with its style sheet and drawing embedded. */
+    /** Returns a self-contained HTML page that draws the non-linearizable operations in {@code part}. */
     public static String html(WrongPart<?, ?> part) {
         return new HistoryPicture(part).page(part);
     }
@@ -123,8 +123,8 @@ public final class HistoryPicture {
     }
 
     /**
-     * Returns bars for the operations of the wrong part, for those concurrent with it, and for a few before it. Each
-     * bar is clipped to the time that the picture shows.
+     * Returns bars for the non-linearizable operations, for those concurrent with them, and for a few earlier ones.
+     * Each bar is clipped to the time range of the picture.
      */
     private static <I, O extends @Nullable Object> List<Bar> bars(WrongPart<I, O> wrong) {
         Set<Operation<I, O>> inPart = new HashSet<>(wrong.operations());
@@ -247,8 +247,8 @@ public final class HistoryPicture {
     }
 
     /**
-     * Computes the x coordinate of each moment. The moments keep their order, and each bar is wide enough for its
-     * label.
+     * Computes an x coordinate for the start and end of each bar. The coordinates keep the order in time but are not to
+     * scale, so that each bar is wide enough for its label.
      */
     private static Map<Moment, Integer> places(List<Bar> bars) {
         TreeSet<Moment> times = new TreeSet<>();

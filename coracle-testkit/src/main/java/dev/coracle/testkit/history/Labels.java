@@ -25,7 +25,8 @@ final class Labels {
     }
 
     /**
-     * Returns a value's text, with the middle cut out if it is long. The end is kept because it matters most in a list.
+     * Returns a value's text, with the middle cut out if it is long. The end is kept because it shows a list's newest
+     * elements.
      */
     static String shortened(@Nullable Object value) {
         String text = String.valueOf(value);

@@ -16,12 +16,12 @@ import org.jspecify.annotations.Nullable;
  * {@link Outcome#FAILED} takes no effect. All attempts of one operation ({@link History#retry}) share a single position
  * in the order. These rules apply to writes, and to reads through ReadIndex or a lease.
  *
- * <p><b>Stale reads</b> ({@link History#invokeStale}) promise less: they see the state after some prefix of the same
- * order. A stale read may be arbitrarily old. It must not show an operation that was called after the read returned, an
- * operation that failed, or a state that the order does not contain. If a read of a replica is called after another
- * read of that replica has returned, it must not see an older state; this is checked only within each partition. Reads
- * of different replicas are not ordered, nor are a client's stale reads and its other operations: a client may miss its
- * own write in a stale read.
+ * <p><b>Stale reads</b> ({@link History#invokeStale}) have a weaker guarantee: they see the state after some prefix of
+ * the same order. A stale read may be arbitrarily old. It must not show an operation that was called after the read
+ * returned, an operation that failed, or a state that the order does not contain. If a read of a replica is called
+ * after another read of that replica has returned, it must not see an older state; this is checked only within each
+ * partition. Reads of different replicas are not ordered, nor are a client's stale reads and its other operations: a
+ * client may miss its own write in a stale read.
  *
  * <p>Partitions are checked one by one. The search takes the operations in the order of their ends, and remembers what
  * it has tried. It is fast while few operations overlap, but exponential in the worst case. It therefore has a limit,
@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LinearizabilityChecker {
     /**
-     * The default limit on the search states (configurations) of one partition. That many take some hundred megabytes.
+     * The default maximum number of search states for one partition of a history. That many take a few hundred
+     * megabytes.
      */
     public static final int CONFIGURATIONS = 1_000_000;
 

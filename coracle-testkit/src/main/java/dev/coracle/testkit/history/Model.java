@@ -51,8 +51,9 @@ public interface Model<S extends @Nullable Object, I, O extends @Nullable Object
     }
 
     /**
-     * Returns a predicate that lets the search skip dead ends. It may be false for a state only if no order of
-     * operations that gives all the {@code outputs} passes through that state. By default every state is accepted.
+     * Returns a predicate that lets the linearizability search skip dead ends. The predicate may reject a state only if
+     * that state cannot occur in any execution that produces all the {@code outputs}. By default it accepts every
+     * state.
      *
      * @param outputs the outputs of all completed operations of the partition
      */
@@ -61,8 +62,9 @@ public interface Model<S extends @Nullable Object, I, O extends @Nullable Object
     }
 
     /**
-     * Returns the only state in which an operation can give this output, or an empty set if there is no such state or
-     * it is not known. This hint speeds up the search, which avoids leaving a state that an operation still needs.
+     * If an operation can give this output in only one state, returns a set with that state; otherwise, or if unsure,
+     * an empty set. For example, a read of a register returns 5 only in the state 5. This hint speeds up the
+     * linearizability search.
      */
     default Set<S> onlyIn(I input, O output) {
         return Set.of();

@@ -16,9 +16,10 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Searches for a linearization: an order of all required {@link Effect}s and some optional ones, in which each gives
- * the output that was seen, and none comes before an effect that had returned when it was called. The algorithm is that
- * of Wing and Gong (1993) with the memoization of Lowe (2017): each {@link Configuration} is examined once.
+ * Searches for a linearization of a history. It must contain all answered operations (<em>required</em>
+ * {@link Effect}s), and may contain unanswered (<em>optional</em>) ones. Each operation must give the output that its
+ * client saw, and must come after all operations that had returned when it was called. The algorithm is that of Wing
+ * and Gong (1993) with the memoization of Lowe (2017): each search node, a {@link Configuration}, is examined once.
  *
  * <p>These rules keep the search short:
  *
@@ -57,29 +58,36 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     private final Model<S, I, O> model;
     private final int maxConfigurations;
     private final Predicate<S> viable;
-    /** For each state, the indexes of the required effects that can give their output only in that state. */
+    /** For each state, the indexes of the answered operations whose output is possible only in that state. */
     private final Map<S, int[]> needing = new HashMap<>();
     /**
-     * For each state that an effect needs, the effects that can produce it, numbered as in {@link Configuration#steps}.
+     * For each state in {@link #needing}, the operations that can produce it. An unanswered operation is stored as
+     * {@code ~index}.
      */
     private final Map<S, int[]> making = new HashMap<>();
-    /** At index i, the earliest call time among the required effects from i on, not counting stale reads. */
+    /**
+     * Element i is the earliest call time among the answered operations with index i or higher, not counting stale
+     * reads.
+     */
     private final long[] lowestCall;
-    /** At index i, the required effects that may be placed while effect i is the first unplaced one. Filled lazily. */
+    /** A cache of the results of the method {@code mayComeNext}, indexed by its argument. */
     private final int[] @Nullable [] mayComeNext;
-    /** For each required effect, whether it leaves the state unchanged. */
+    /** For each answered operation, whether it leaves the state unchanged. */
     private final boolean[] isRead;
     /** For each replica, the indexes of its stale reads, sorted by their end times. */
     private final int[][] replicas;
     /** For each replica and each of its stale reads, the earliest call time among that read and the later ones. */
     private final long[][] lowestReadCall;
-    /** For each optional effect, the index of the previous optional effect with an equal input, or -1. */
+    /** For each unanswered operation, the index of the previous unanswered operation with an equal input, or -1. */
     private final int[] previousWithEqualInput;
 
     private final Map<Configuration<S>, Configuration<S>> visited = new LinkedHashMap<>();
-    /** By rank, the configurations whose successors by a required effect have yet to be examined. */
+    /**
+     * The search nodes that have yet to be extended by an answered operation, in one queue for each
+     * {@link Configuration#rank}.
+     */
     private final List<ArrayDeque<Configuration<S>>> waiting = new ArrayList<>();
-    /** By rank, the configurations for which only the successors by an optional effect have yet to be examined. */
+    /** Like {@link #waiting}, but for the search nodes that only remain to be extended by an unanswered operation. */
     private final List<ArrayDeque<Configuration<S>>> waitingForOptional = new ArrayList<>();
 
     private int highest;
@@ -169,12 +177,18 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
         return result;
     }
 
-    /** Searches until the first valid order is found, none is left to try, or the limit is reached. */
+    /**
+     * Searches until a linearization is found, all possibilities are exhausted, or {@code maxConfigurations} nodes were
+     * examined.
+     */
     Ending run() {
         return run(false);
     }
 
-    /** Searches on after the first valid order, so that {@link #statesUntil} knows all reachable states. */
+    /**
+     * Like {@link #run()}, but continues after the first linearization, so that {@link #statesUntil} knows all
+     * reachable states.
+     */
     Ending runExhaustively() {
         return run(true);
     }
@@ -208,7 +222,10 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
         return furthest != null && furthest.rank == required.size();
     }
 
-    /** Examines the next group of a configuration's successors, and queues the configuration again if groups remain. */
+    /**
+     * Expands a search node by one of three stages, and queues it again if stages remain. The stages try the pending
+     * answered operation that ended first, then the other answered operations, and then the unanswered ones.
+     */
     private void follow(Configuration<S> from) {
         int stage = from.stage++;
         if (stage < OPTIONAL) {
@@ -266,8 +283,8 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     }
 
     /**
-     * Tells whether the effect {@code placed} may change the current state. It may if no unplaced effect needs that
-     * state, or if an unplaced effect can produce the state again.
+     * Tells whether the operation {@code placed} may change the model's state without leading to a dead end. That is so
+     * if no remaining operation needs the current state, or if a remaining operation can produce that state again.
      */
     private boolean mayBeLeft(Configuration<S> from, int placed) {
         return !hasAnother(needing.getOrDefault(from.state, NONE), from, placed)
@@ -275,8 +292,8 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     }
 
     /**
-     * Tells whether {@code effects} has an unplaced effect other than {@code placed}. It scans from the end, where one
-     * is likeliest.
+     * Tells whether any of {@code effects}, other than {@code placed}, is not linearized yet. Scans backwards, because
+     * that is likeliest for the last ones.
      */
     private boolean hasAnother(int[] effects, Configuration<S> from, int placed) {
         for (int at = effects.length - 1; at >= 0; at--) {
@@ -324,8 +341,8 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     }
 
     /**
-     * Returns the required effects, except stale reads, that may be placed while effect {@code rank} is the first
-     * unplaced one.
+     * Returns the answered operations that may be linearized next, given that the first remaining one has the index
+     * {@code rank}. These are the operations that were called before that one ended, except stale reads.
      */
     private int[] mayComeNext(int rank) {
         int[] known = mayComeNext[rank];
@@ -448,7 +465,7 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
         }
     }
 
-    /** Returns how many configurations the search has examined. */
+    /** Returns how many nodes the search has examined. */
     int configurations() {
         return configurations;
     }
@@ -458,14 +475,17 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
         return steps;
     }
 
-    /** Returns the first configuration that reached the highest rank, or null if no starting state was viable. */
+    /**
+     * Returns the search node that got furthest through the history, or null if the model rejected all starting states.
+     */
     @Nullable
     Configuration<S> furthest() {
         return furthest;
     }
 
     /**
-     * Returns the effects on the path to {@link #furthest}. If the search succeeded, this is a complete linearization.
+     * Returns the operations on the path to {@link #furthest}, in order. If the search succeeded, this is a complete
+     * linearization.
      */
     List<Effect<I, O>> order() {
         ArrayDeque<Configuration<S>> way = new ArrayDeque<>();
@@ -482,14 +502,17 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     }
 
     /**
-     * Returns the states that the search passed through until it had placed the required effects up to {@code rank}.
-     * The set is complete only if the search tried all paths, or got beyond that rank and found no order.
+     * Returns all model states that the search visited until it had linearized the answered operations up to index
+     * {@code rank}. The set is complete only if the search was exhaustive, or failed at a later operation.
      */
     Set<S> statesUntil(int rank) {
         return states(configuration -> configuration.fromRank <= rank);
     }
 
-    /** Returns the states that the search reached just after it had placed the required effects up to {@code rank}. */
+    /**
+     * Returns the model states that the search reached just after it had linearized the answered operations up to index
+     * {@code rank}.
+     */
     Set<S> statesAt(int rank) {
         return states(configuration -> configuration.fromRank <= rank && configuration.rank > rank);
     }

@@ -11,8 +11,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reduces a history that is not linearizable to a small part that is wrong by itself, as {@link WrongPart} defines it.
- * Each reduction is kept only if a search proves that the remaining part still has no valid order:
+ * Reduces a non-linearizable history to a small part that is still not linearizable (see {@link WrongPart}). An
+ * <em>optional</em> operation below is one that may take effect at any time after its call, or never. Each of these
+ * reductions is kept only if a search proves that the remaining part has no linearization:
  *
  * <ol>
  * <li>End earlier. Operations that span the new end become optional.
@@ -31,19 +32,24 @@ final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> 
     private final Model<S, I, O> model;
     private final Search<S, I, O> whole;
     /**
-     * The limit of each trial search. A smaller part is not worth a much longer search than the whole history needed.
+     * The maximum number of search nodes for testing one reduction. A smaller result is not worth a much longer search
+     * than the whole history needed.
      */
     private final int configurationsPerTrial;
 
     private final long maxSteps;
     private long stepsLeft;
 
-    /** The search that proved that the smallest part so far has no valid order. */
+    /** The search over the smallest part of the history that has been proved non-linearizable so far. */
     private Search<S, I, O> proof;
-    /** The time at which the current part begins. Operations that ended by then are included in its starting states. */
+    /**
+     * The time at which the reduced history begins. Operations that ended by then are reflected in its starting states.
+     */
     private long since = Long.MIN_VALUE;
 
-    /** Creates a shrinker for the search {@code whole}, which must have proved that there is no valid order. */
+    /**
+     * Creates a shrinker from the finished search {@code whole}, which must have proved the history non-linearizable.
+     */
     Shrinker(Model<S, I, O> model, Search<S, I, O> whole) {
         this.model = model;
         this.whole = whole;
@@ -63,8 +69,8 @@ final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> 
     private void endEarlier() {
         int last = whole.required.size() - 1;
         Configuration<S> furthest = whole.furthest();
-        // The wrong part usually ends with the operation at which the search got stuck. It ends later if a later
-        // operation made the search prune early.
+        // Usually the history can be cut right after the operation at which the search got stuck. But the search may
+        // have given up there because of a later operation, so look for the end by binary search.
         int low = furthest == null ? 0 : furthest.rank;
         for (int end = low; low < last; end = (low + last) / 2) {
             Search<S, I, O> prefix = until(end, configurationsPerTrial);
@@ -78,8 +84,8 @@ final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> 
     }
 
     /**
-     * Returns a search of the history up to the return of the required effect {@code end}. Effects that are still open
-     * then are optional.
+     * Returns a search over the history up to the return of the answered operation with index {@code end}. Operations
+     * that are still in progress at that time count as unanswered.
      */
     private Search<S, I, O> until(int end, int configurations) {
         List<Effect<I, O>> options = Stream.concat(
@@ -90,9 +96,9 @@ final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> 
     }
 
     /**
-     * Tries to drop the beginning of the wrong part, starting with the shortest remainder. It prefers a part that is
-     * wrong from every state that had occurred until then, because that claim does not depend on the rest of the
-     * history. Otherwise it takes a part that is wrong from the states that the whole history allows at that point.
+     * Tries to drop the beginning of the history, keeping as little as possible. The remainder must be non-linearizable
+     * from each of its possible starting states. The first attempt uses the states that the failed search had visited
+     * at the cut. The second uses all states that the history allows at the cut.
      */
     private void beginLater() {
         Search<S, I, O> all = proof;
@@ -135,8 +141,8 @@ final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> 
     }
 
     /**
-     * Tests whether the part of {@code all} after the required effect {@code before} is wrong by itself, and keeps it
-     * if so.
+     * Tests whether the operations after index {@code before} are non-linearizable by themselves. If so, keeps them as
+     * the smallest result so far.
      *
      * @param until the states that can have occurred before the part
      * @param starts the states in which the part can begin
@@ -167,7 +173,7 @@ final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> 
     }
 
     /**
-     * Tells whether a search proves that these effects have no valid order. If so, they become the current wrong part.
+     * Tells whether a search proves these operations non-linearizable. If so, keeps them as the smallest result so far.
      */
     private boolean isWrong(List<Effect<I, O>> required, List<Effect<I, O>> options, Collection<S> starts) {
         if (required.isEmpty() || stepsLeft < 0) {
@@ -239,10 +245,13 @@ final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> 
                 + ".";
     }
 
-    /** Describes the longest order that the search can build, and why it ends. Empty if no starting state is viable. */
+    /**
+     * Describes the longest partial linearization, and why it cannot be extended. Empty if the model rejects all
+     * starting states.
+     */
     private List<String> furthest() {
-        // Search without the hints of Model.onlyIn: a path that they prune early would not show the reader why it
-        // fails.
+        // Search again without pruning by Model.onlyIn. Pruning abandons a path before the operation that actually
+        // fails, and the report should show that operation.
         Search<S, I, O> shown =
                 new Search<>(withoutHints(), proof.required, proof.options, proof.starts, configurationsPerTrial);
         if (shown.run() == Search.Ending.LIMITED) {

@@ -7,11 +7,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A part of a history that is not linearizable by itself. Its operations have no valid order, even if the part starts
- * in any state that the history can have had before it, and even if every other operation that had not ended by then
- * may take effect at any time after its call, or never. So a write is left out of the part only if none of its possible
- * effects would help. The part contains all attempts of a retried operation, and its text names or counts the starting
- * states.
+ * A subset of a history's operations that is enough to show that the history is not linearizable. These operations have
+ * no linearization from any state that was possible before them. That remains true even if each other operation that
+ * had not ended by then takes effect at any time after its call, or never. So a write is left out only if it could not
+ * explain the outputs. All attempts of a retried operation are included.
  *
  * <p>The part is small: unless the reduction ran out of steps, none of its operations can be left out. It is not always
  * the smallest possible part.
@@ -58,7 +57,8 @@ public final class WrongPart<I, O extends @Nullable Object> {
     }
 
     /**
-     * Returns the time at which this part begins. Operations that ended by then are included in its starting states.
+     * Returns the time at which this part of the history begins. Operations that ended by then are reflected in its
+     * starting states.
      */
     long since() {
         return since;
@@ -71,8 +71,8 @@ public final class WrongPart<I, O extends @Nullable Object> {
     }
 
     /**
-     * Returns sentences on the starting states, on the longest valid order, and on failed operations that would explain
-     * the outputs.
+     * Returns the explanation for the report. It gives the possible starting states, the longest partial linearization,
+     * and any failed operation that would explain the outputs if it had taken effect.
      */
     List<String> explanation() {
         return explanation;

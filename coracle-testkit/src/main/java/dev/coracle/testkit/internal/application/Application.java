@@ -39,13 +39,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The application that the members of a {@code Simulation} run. It wraps a workload's state machine and gives each
- * request a number. On a host with {@link Fault#APPLICATION_THROWS}, its queries, checks, codecs and listeners throw at
- * random.
+ * request a unique number. On a host with {@link Fault#APPLICATION_THROWS}, its queries, command validation, codecs and
+ * listeners throw at random.
  */
 public final class Application<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
     /**
-     * Precedes the index of the last command in each snapshot, so that a check finds the index without parsing the
-     * file.
+     * Each snapshot contains this text, followed by the log index of its last command. A checker can thus find that
+     * index in a backup without parsing the file.
      */
     private static final String MARKER = "<last command at>";
 
@@ -56,14 +56,17 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
     private final Codec<Numbered<C>> commands;
     private final Codec<Numbered<R>> results;
 
-    /** Whether the command check may refuse a command that was already applied, as a check for duplicate keys would. */
+    /**
+     * Whether the validation before a proposal may refuse a command that was already applied, as a check for duplicate
+     * keys would.
+     */
     private final boolean refusesDuplicates;
 
     private final Map<Integer, Function<? super S, ? extends R>> queries = new HashMap<>();
 
     private final Map<Integer, Consumer<Host>> emptyQueries = new HashMap<>();
 
-    /** The numbers of the requests whose results no member can encode. */
+    /** The requests, by number, for which encoding the result throws on every member. */
     private final BitSet unencodable = new BitSet();
     /** The numbers of the requests for which {@code apply} throws. */
     private final BitSet throwing = new BitSet();
@@ -97,16 +100,16 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Creates a member's state machine. {@code adapter} may wrap the workload's machine, and the wrapper gets the
-     * commands.
+     * Creates a member's state machine. {@code adapter} may wrap the workload's state machine; commands are then
+     * applied through that wrapper.
      */
     public Machine newMachine(Host host, UnaryOperator<StateMachine<C, R>> adapter) {
         return new Machine(host, adapter);
     }
 
     /**
-     * Turns an action into a numbered request. The faults of the host {@code asked} decide whether the request will
-     * throw.
+     * Turns a client's action into a request with a unique number. If the host {@code asked} has a fault that makes
+     * application code throw, the request may be marked to throw on every member.
      */
     public Numbered<C> request(Workload.Action<C, R, S> action, Host asked) {
         int number = ++requests;
@@ -144,7 +147,7 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
     public static long lastIndexIn(byte[] backup) {
         String text = new String(backup, StandardCharsets.ISO_8859_1);
         long last = 0;
-        // The tables of a checkpoint also contain older states, so take the highest index.
+        // A backup of an on-disk state machine also contains files with older states, so take the highest index.
         for (int at = text.indexOf(MARKER); at >= 0; at = text.indexOf(MARKER, at + 1)) {
             last = Math.max(last, ByteBuffer.wrap(backup).getLong(at + MARKER.length()));
         }
@@ -158,8 +161,8 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Returns the builder of the member on a host, with this application's codecs, versions, command check and
-     * listener.
+     * Returns the builder for the member on a host, configured with this application's codecs, version numbers, command
+     * validation and listener.
      */
     public RaftBuilder<Numbered<C>, Numbered<R>, StateMachine<Numbered<C>, Numbered<R>>> builder(
             Host host, StateMachine<Numbered<C>, Numbered<R>> machine) {
@@ -189,7 +192,8 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
 
     private byte[] encode(Numbered<R> result) {
         if (unencodable.get(result.number())) {
-            // All members must throw the same, because they record the failure in their replicated tables of sessions.
+            // All members must throw the same exception, because the failure is recorded in the client's session, which
+            // is replicated state.
             throwSomething(result.number());
         }
         return results.encode(result);

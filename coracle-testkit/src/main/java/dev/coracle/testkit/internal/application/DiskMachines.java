@@ -16,8 +16,8 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates the {@link TableMachine}s of one cluster, counts their checkpoints, and checks how the members use them. It
- * also knows which hosts still keep their state on the heap.
+ * Creates the on-disk state machines of one cluster, counts their checkpoints, and checks how the members use them. It
+ * also tracks which hosts still run an in-memory state machine.
  */
 public final class DiskMachines {
     /** The beginning of the message with which a member reports a missing or damaged file of a checkpoint. */
@@ -29,7 +29,10 @@ public final class DiskMachines {
     private final boolean hasDigests;
     private final TableMachine.Mistake mistake;
 
-    /** The state machine of each host's latest process. A host whose latest process ran on the heap has no entry. */
+    /**
+     * The on-disk state machine of each host's latest process. A host has no entry if that process kept its state in
+     * memory.
+     */
     private final Map<Host, TableMachine<?, ?>> machines = new HashMap<>();
 
     private boolean startsOnHeap;
@@ -49,7 +52,8 @@ public final class DiskMachines {
     }
 
     /**
-     * Tells whether the cluster begins on the heap. If so, the machines on disk must also support ordinary snapshots.
+     * Tells whether the cluster starts with in-memory state machines and is upgraded to on-disk ones later. If so, the
+     * on-disk ones must also support the snapshot format of the in-memory ones.
      */
     public boolean comesFromHeap() {
         return comesFromHeap;
@@ -67,7 +71,7 @@ public final class DiskMachines {
         return compacts;
     }
 
-    /** Stops the compaction of tables, so that a damaged table stays in use. */
+    /** Stops the simulated storage engines from compacting their table files, so that a damaged file stays in use. */
     public void stopCompactions() {
         compacts = false;
     }
@@ -85,7 +89,10 @@ public final class DiskMachines {
         return new SeedReport.Checkpoints(taken, sent, installed, startedFrom);
     }
 
-    /** Returns the state machine for a new process: {@code machine} itself on the heap, or else a wrapper on disk. */
+    /**
+     * Returns the state machine for a new process: {@code machine} itself if members currently keep their state in
+     * memory, and otherwise a wrapper that stores it on disk.
+     */
     public <C, R extends @Nullable Object> StateMachine<C, R> observe(
             SimProcess process, StateMachineChecker<C, R>.CheckedMachine machine) {
         Host host = process.host();
@@ -112,8 +119,8 @@ public final class DiskMachines {
     }
 
     /**
-     * Checks that a host's machine is open during a query. Queries bypass the {@link TableMachine}, so it cannot check
-     * this.
+     * Checks that a host's on-disk state machine is open during a query. Queries bypass the {@link TableMachine}
+     * wrapper, so the wrapper cannot check this itself.
      */
     public void onQuery(Host host) {
         TableMachine<?, ?> machine = machines.get(host);
@@ -123,7 +130,8 @@ public final class DiskMachines {
     }
 
     /**
-     * Checks that a member on the heap has no checkpoint. Called when a member has started or has received a snapshot.
+     * Checks that a member with an in-memory state machine has no checkpoint, which only an on-disk one could load.
+     * Called when a member has started or has received a snapshot.
      */
     public void requireNoCheckpointOnHeap(int host) {
         if (runsOnHeap(host) && holdsCheckpoint(host)) {
@@ -139,7 +147,8 @@ public final class DiskMachines {
     }
 
     /**
-     * Checks that a host's machine was closed. Called when its member has stopped, was closed or has failed to start.
+     * Checks that a host's on-disk state machine was closed. Called when its member has stopped, was closed or has
+     * failed to start.
      */
     public void onStopped(Host host) {
         TableMachine<?, ?> machine = machines.get(host);
@@ -156,7 +165,7 @@ public final class DiskMachines {
         return name.endsWith(".snap");
     }
 
-    /** Tells whether the newest snapshot on a host is a checkpoint, that is, whether it lists files. */
+    /** Tells whether the newest snapshot on a host is a checkpoint: a list of the files of an on-disk state machine. */
     public boolean holdsCheckpoint(int host) {
         SimDisk disk = processes.host(host).disk();
         return disk.durableNames(MemberFiles.SNAPSHOTS).stream()

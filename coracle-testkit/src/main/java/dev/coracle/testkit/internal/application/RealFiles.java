@@ -29,9 +29,9 @@ import org.jspecify.annotations.Nullable;
  * Runs an application's {@link DiskStateMachine}s, which need real files, in a temporary directory.
  *
  * <p>The files stay outside of the simulation, because a storage engine's bytes differ from run to run and would change
- * a seed's timing. The member sees a state machine on the heap, whose snapshot holds only the number of applied
- * commands and the digest. That number identifies a real checkpoint in this class, which the first machine to take that
- * snapshot created.
+ * a seed's timing. The member sees an in-memory state machine instead, whose snapshot holds only the number of applied
+ * commands and a digest of the state. This class maps that number to a real checkpoint directory, created when a member
+ * first took that snapshot.
  */
 public final class RealFiles implements AutoCloseable {
     /** A checkpoint's directory, and the checksum that each of its files had when the checkpoint was taken. */
@@ -53,8 +53,8 @@ public final class RealFiles implements AutoCloseable {
     private int directories;
 
     /**
-     * Wraps a machine on disk as a machine on the heap. The machine is opened in {@code process}, and closed when that
-     * ends.
+     * Wraps an on-disk state machine so that its member sees an in-memory one. It is opened in {@code process}, and
+     * closed when that process ends.
      */
     public <C, R extends @Nullable Object> StateMachine<C, R> adapt(
             DiskStateMachine<C, R> machine, SimProcess process) {

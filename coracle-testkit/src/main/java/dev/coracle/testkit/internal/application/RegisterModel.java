@@ -43,7 +43,10 @@ final class RegisterModel implements Model<String, Object, String> {
         return kind.equals("get") || (kind.equals("cas") && "no".equals(output));
     }
 
-    /** Lists only grow, so a viable state of a list must agree with the longest list that was output. */
+    /**
+     * Rejects the states of a list that disagree with the longest list that any operation returned. Lists only grow, so
+     * such states cannot occur.
+     */
     @Override
     public Predicate<String> viable(List<String> outputs) {
         String longest = "";
@@ -61,7 +64,8 @@ final class RegisterModel implements Model<String, Object, String> {
     public Set<String> onlyIn(Object input, String output) {
         String[] words = words(input);
         return switch (words[0]) {
-            // A null output becomes the state "null", which never occurs.
+            // A null output comes only from a bug. It maps to the string "null", which no state equals, so the check
+            // fails.
             case "get" -> Set.of(String.valueOf(output));
             case "cas" -> "no".equals(output) ? Set.of() : Set.of(words[2]);
             default -> Set.of();

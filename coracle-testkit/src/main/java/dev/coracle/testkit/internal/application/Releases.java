@@ -14,10 +14,15 @@ import java.util.Map;
  * needs.
  */
 public final class Releases {
-    /** One in this many client commands needs the newest version, even if some members do not run it yet. */
+    /**
+     * One in this many client commands needs the newest application version, even if some members do not run it yet.
+     */
     private static final int EARLY_COMMANDS = 16;
 
-    /** The level of Coracle that a version's commands may need. A cluster stores it in other forms than lower levels. */
+    /**
+     * The Coracle feature level that commands of newer application versions may need. This value is chosen because a
+     * cluster stores it in a different format from lower levels.
+     */
     private static final int LEVEL = 5;
 
     private final ViolationSink violations;
@@ -27,15 +32,21 @@ public final class Releases {
     private int newest;
 
     /**
-     * The highest version that an applied command has needed. Commands of this version must succeed whenever a majority
-     * is healthy.
+     * The highest application version that any applied command has needed. Commands of this version must succeed
+     * whenever a majority is healthy.
      */
     private int used;
 
-    /** The first version whose commands also need {@link #LEVEL}. It is set before any command needs that version. */
+    /**
+     * The first application version whose commands also need the Coracle feature level {@link #LEVEL}. It is set before
+     * any command of that version is created.
+     */
     private int firstWithLevel = Integer.MAX_VALUE;
 
-    /** The required level that the first member saw when it applied a request at an index. */
+    /**
+     * By request and log index, the minimum Coracle feature level that the cluster had there, as seen by the first
+     * member to apply the entry. All members must see the same.
+     */
     private final Map<Place, Integer> requiredLevels = new HashMap<>();
 
     private record Place(int request, long index) {}
@@ -48,9 +59,11 @@ public final class Releases {
     }
 
     /**
-     * Publishes the next version, unless no command has used the newest one yet.
+     * Releases a new application version. If no command of the previous release has been applied yet, that release
+     * remains the newest.
      *
-     * @param withLevel whether its commands, and those of later versions, also need a level of Coracle
+     * @param withLevel whether its commands, and those of later versions, also need the Coracle feature level
+     *     {@link #LEVEL}
      * @param firstUse runs inside {@code apply}, when the first command of that version is applied
      */
     public void publish(boolean withLevel, Runnable firstUse) {
@@ -61,21 +74,21 @@ public final class Releases {
         newest = used + 1;
     }
 
-    /** Runs an action, and makes all commands that it creates need the newest version. */
+    /** Runs an action. Every command created during the action needs the newest application version. */
     public void withNewCommands(Runnable action) {
         newCommands = true;
         action.run();
         newCommands = false;
     }
 
-    /** Runs an action, and gives all members that it starts the version before the newest. */
+    /** Runs an action. Every member started during the action runs the second newest application version. */
     public void withPreviousVersion(Runnable action) {
         previousVersion = true;
         action.run();
         previousVersion = false;
     }
 
-    /** Chooses, records and returns the version of a member that starts on a host. */
+    /** Chooses, records and returns the application version for a member that starts on a host. */
     int install(Host host) {
         int version = previousVersion ? newest - 1 : newest;
         running.put(host, version);
@@ -99,7 +112,7 @@ public final class Releases {
         return neededBy(command) >= firstWithLevel ? LEVEL : 0;
     }
 
-    /** Wraps a codec so that members and clients learn the level of each command from it. */
+    /** Wraps a codec so that it also reports the Coracle feature level that each command needs. */
     <C> Codec<Numbered<C>> leveled(Codec<Numbered<C>> codec) {
         return new Codec.Leveled<>() {
             @Override
@@ -119,7 +132,10 @@ public final class Releases {
         };
     }
 
-    /** Records that a host applies a command, and checks the host's version and the level that the cluster requires. */
+    /**
+     * Records that a host applies a command. Checks that the host's application version and the cluster's Coracle
+     * feature level are high enough for that command.
+     */
     void onApplied(Host host, Numbered<?> command, EntryInfo entry) {
         int level = entry.requiredLevel();
         int firstSeen = requiredLevels.computeIfAbsent(new Place(command.number(), entry.index()), place -> level);

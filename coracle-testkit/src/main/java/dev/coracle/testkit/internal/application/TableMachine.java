@@ -22,7 +22,10 @@ import org.jspecify.annotations.Nullable;
  * of a member gets a new instance, which checks {@link Invariant#OPEN_BEFORE_USE}.
  */
 final class TableMachine<C, R extends @Nullable Object> implements DiskStateMachine<C, R> {
-    /** A deliberate mistake that all state machines of one cluster make. The framework must tolerate each one alone. */
+    /**
+     * A deliberate misuse of the checkpoint API, shared by all state machines of one cluster. Coracle must tolerate any
+     * one of these.
+     */
     enum Mistake {
         NONE,
         LINKS_MANIFEST,

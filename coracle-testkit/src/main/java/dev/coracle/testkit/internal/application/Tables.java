@@ -102,7 +102,7 @@ public final class Tables {
         write(directory.resolve(MANIFEST), manifest.array());
     }
 
-    /** Hard-links the tables into a new directory, or copies them if the disk does not support links. */
+    /** Hard-links the table files into a new directory, or copies them if the disk does not support links. */
     void linkInto(Path target) throws IOException {
         disk.createDirectories(target.resolve(TABLES));
         for (int number : live.keySet()) {

@@ -1,8 +1,10 @@
 /**
- * The programs that simulated members run, with their state on the heap or on disk, and their versions.
+ * The applications that simulated members run: state machines on the heap or on disk, and the application versions for
+ * rolling upgrades.
  *
- * <p>May use the API's values and interfaces, and the internal packages up to {@code check} in the order of
- * ARCHITECTURE.md. Internal: not covered by the API's compatibility promise.
+ * <p>Of the testkit's internal packages, this one may depend only on {@code base}, {@code world}, {@code fault} and
+ * {@code check}. From the public API it may use only value types and interfaces. It is internal, and may change in any
+ * release.
  */
 @NullMarked
 package dev.coracle.testkit.internal.application;

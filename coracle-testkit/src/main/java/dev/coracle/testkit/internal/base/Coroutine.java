@@ -40,8 +40,8 @@ public final class Coroutine {
                 runToEnd(code);
             }
 
-            // Defer an interrupt from another thread until the code resumes. The real flag of a waiting thread would be
-            // set and cleared at times that the seed does not determine.
+            // Defer an interrupt from another thread until this coroutine resumes. If a waiting thread were really
+            // interrupted, its interrupt flag would change at nondeterministic times.
             @Override
             public void interrupt() {
                 if (equals(currentThread())) {

@@ -24,8 +24,8 @@ public final class EventQueue {
     private @Nullable Runnable[] actions = new Runnable[FIRST_CAPACITY];
 
     /**
-     * A permutation of the indexes of {@link #actions}: first the slots of the scheduled events in heap order, then the
-     * free slots.
+     * A permutation of the indexes of {@link #actions}. The first {@code size} elements belong to scheduled events, in
+     * heap order. The rest are unused indexes.
      */
     private int[] slots = IntStream.range(0, FIRST_CAPACITY).toArray();
 

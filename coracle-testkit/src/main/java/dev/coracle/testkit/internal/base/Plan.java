@@ -5,8 +5,8 @@ import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects which of a seed's faults and operations take place, by their numbers, which count from 0. Leaving one out
- * does not change when the others are due. A null set selects all.
+ * Selects which of a seed's faults and client operations take place. Each kind is numbered from 0 in the order of
+ * occurrence. Leaving one out does not change when the others are due. A null set selects all.
  */
 public record Plan(@Nullable BitSet faults, @Nullable BitSet operations) {
     /** The plan that includes all faults and all operations. */

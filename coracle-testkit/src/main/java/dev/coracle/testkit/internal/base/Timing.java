@@ -10,7 +10,7 @@ public final class Timing {
     /** The election timeout, which is ten ticks. */
     public static final long ELECTION_NANOS = 10 * TICK.toNanos();
 
-    /** The timeout of a request whose caller gives none, unless a test sets another. */
+    /** The default timeout of a request. A test may configure another. */
     public static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(1);
 
     /** How long a cluster may take to recover after all faults have ended. */

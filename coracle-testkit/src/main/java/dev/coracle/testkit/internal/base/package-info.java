@@ -1,8 +1,8 @@
 /**
  * The queue of events, simulated threads, shared constants, and the shrinking of a failing seed.
  *
- * <p>May use the API's values and interfaces, and no other internal package. Internal: not covered by the API's
- * compatibility promise.
+ * <p>This package must not depend on any other internal package of the testkit. From the public API it may use only
+ * value types and interfaces. It is internal, and may change in any release.
  */
 @NullMarked
 package dev.coracle.testkit.internal.base;

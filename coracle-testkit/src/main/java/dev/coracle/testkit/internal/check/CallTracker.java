@@ -46,15 +46,15 @@ public final class CallTracker {
         return new TreeSet<>(made);
     }
 
-    /** Returns the names of the calls that have not ended, leaving out calls whose processes have ended. */
+    /** Returns the names of the calls that are still pending in live processes. */
     public List<String> pending() {
         pending.removeIf(call -> call.process.hasEnded());
         return pending.stream().map(Pending::name).toList();
     }
 
     /**
-     * Makes an asynchronous call as soon as the process runs. The returned future never completes if the process ends
-     * first.
+     * Schedules an asynchronous call in the process, and checks that it ends within its timeout. The returned future
+     * never completes if the process ends first.
      */
     public <T extends @Nullable Object> CompletableFuture<T> make(
             SimProcess process,
@@ -73,7 +73,7 @@ public final class CallTracker {
                     }
                 });
             } catch (BugException | BugError e) {
-                // The application's command check threw on the calling thread, before there was a future.
+                // The application's validation of the command threw on the calling thread, so no future was returned.
                 outcome.completeExceptionally(e);
             }
         });
@@ -94,7 +94,7 @@ public final class CallTracker {
         return outcome;
     }
 
-    /** Makes a call that returns at once and has no result, as soon as the process runs. */
+    /** Schedules a non-blocking call without a result in the process, and records the call's name. */
     public void run(SimProcess process, String name, Runnable call) {
         made.add(name);
         process.after(0, call);
@@ -122,12 +122,12 @@ public final class CallTracker {
         });
     }
 
-    /** Records the name of a call that the caller has made itself, and that needs no check of a deadline. */
+    /** Records that an API method was called, for test coverage. Unlike {@code watch}, it checks no deadline. */
     public void note(String name) {
         made.add(name);
     }
 
-    /** Checks that a call which the process has made itself ends within its timeout. */
+    /** Checks that {@code outcome}, the future of a call that was already made, completes within {@code timeout}. */
     public void watch(SimProcess process, String name, Duration timeout, CompletableFuture<?> outcome) {
         watch(new Pending(process, name, outcome), timeout);
     }

@@ -7,8 +7,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Checks the outcomes that callers are told against the commands that the members apply. Commands are identified by
- * their request numbers.
+ * Checks that what a client is told about a command (applied, or certainly not applied) agrees with what the members
+ * did. Commands are identified by their request numbers.
  */
 public final class CommandLedger {
     private final ViolationSink violations;
@@ -16,7 +16,10 @@ public final class CommandLedger {
     /** The log index at which each command was applied. */
     private final Map<Integer, Long> indexes = new HashMap<>();
 
-    /** By command, the failure that told its caller "certainly not done". A retry of the command removes the entry. */
+    /**
+     * For each command whose client was told that it was certainly not applied, the exception that said so. A retry
+     * removes the command from this map.
+     */
     private final Map<Integer, RaftException> refusals = new HashMap<>();
 
     private long acknowledgedIndex;

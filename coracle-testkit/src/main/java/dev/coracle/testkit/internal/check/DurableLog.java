@@ -22,8 +22,8 @@ public final class DurableLog {
         void onEntry(long index, long term, long previousTerm, long hash);
 
         /**
-         * Called if a segment does not begin with the term and vote, which would then be lost when the earlier segments
-         * are deleted.
+         * Called if a log segment does not begin with the member's term and vote. Deleting the earlier segments would
+         * then lose both.
          */
         default void onSegmentWithoutState(String segment) {}
     }
@@ -48,8 +48,8 @@ public final class DurableLog {
     private final CRC32C checksum = new CRC32C();
 
     /**
-     * The disk's count of crashes when this reader was created. After another crash the reader stops, because the end
-     * of the log may be torn until a member repairs it.
+     * The number of crashes that the disk had had when this reader was created. After a further crash this reader
+     * stops, because the end of the log may be torn until a member repairs it.
      */
     private final int crashes;
 
@@ -101,7 +101,8 @@ public final class DurableLog {
     }
 
     /**
-     * Tells whether this log begins with a snapshot whose term differs from that of the same index in {@code earlier}.
+     * Tells whether this log begins with a snapshot that conflicts with the log {@code earlier}: the two have different
+     * terms at the snapshot's index.
      */
     boolean contradicts(DurableLog earlier) {
         return baseTerm != 0 && earlier.term(baseIndex) != 0 && earlier.term(baseIndex) != baseTerm;
@@ -147,9 +148,8 @@ public final class DurableLog {
     }
 
     /**
-     * Tells whether the side file {@code .synced} says that the log was closed cleanly at its current end. Without that
-     * mark, a member cannot tell damage at the end of its log from a write that a crash has torn, and is not expected
-     * to.
+     * Tells whether the log was closed cleanly at its current end, according to the {@code .synced} file next to it. If
+     * not, a member cannot tell damage at the end of its log from a torn write, so it need not report such damage.
      */
     public boolean isMarkedAsClosed() {
         byte[] marks = disk.durableBytes(

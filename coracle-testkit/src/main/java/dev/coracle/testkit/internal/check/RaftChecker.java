@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks Raft's safety properties across the members of a cluster. It observes the members from outside: their
- * messages, their reported views, and the data that their disks would keep through a power cut. Members are identified
- * by their ids.
+ * messages, the status that they report, and the data that their disks would keep through a power cut. Members are
+ * identified by their ids.
  */
 public final class RaftChecker {
     /**
@@ -41,8 +41,8 @@ public final class RaftChecker {
     private final Map<String, Long> snapshots = new HashMap<>();
     private final ArrayDeque<Set<Long>> configurations = new ArrayDeque<>();
     /**
-     * The ids of the members whose directories were copied. A copy may break the promises of its original, so the disks
-     * of different members are no longer compared once this set is not empty.
+     * The ids of the members whose data directories were copied. A copy may lack votes and entries that the original
+     * acknowledged. So once this set is not empty, the disks of different members are no longer compared.
      */
     private final Set<Long> copied = new HashSet<>();
 
@@ -63,7 +63,8 @@ public final class RaftChecker {
     }
 
     /**
-     * Records the initial voters. Each of them treats the entries that list these voters as committed from the start.
+     * Records the initial voters. Each starts with one log entry per voter, and these entries count as committed
+     * without replication.
      */
     public void onFirstVoters(Set<Long> voters) {
         if (configurations.isEmpty()) {
@@ -83,7 +84,10 @@ public final class RaftChecker {
         }
     }
 
-    /** Records that a member's directory was copied, which turns off the checks that a copy would break. */
+    /**
+     * Records that a member's data directory was copied. This turns off the safety checks that would fail for a member
+     * that runs on an outdated copy.
+     */
     public void onCopy(long id) {
         copied.add(id);
     }
@@ -152,8 +156,8 @@ public final class RaftChecker {
                             + ", and its disk held " + before.currentTerm() + " and " + before.vote());
         }
         if (now.contradicts(before) && !isCommitted(before, now.baseIndex())) {
-            // A leader's snapshot replaced this entry and the later ones. The snapshot's record survived without a
-            // sync.
+            // Not data loss: a snapshot from the leader replaced these uncommitted entries. That write was not synced,
+            // but happened to survive.
             return;
         }
         for (long index = Math.max(before.baseIndex(), now.baseIndex()) + 1; index <= before.lastIndex(); index++) {
@@ -161,7 +165,8 @@ public final class RaftChecker {
                 continue;
             }
             if (!isCommitted(before, index) && now.term(index) > before.term(index)) {
-                // A later leader's entries replaced this entry and the later ones. That write survived without a sync.
+                // Not data loss: a later leader overwrote these uncommitted entries. That write was not synced, but
+                // happened to survive.
                 return;
             }
             violations.report(
@@ -219,7 +224,8 @@ public final class RaftChecker {
     }
 
     /**
-     * Checks that a message which a member sends agrees with its earlier votes, and promises only data that is durable.
+     * Checks an outgoing message. It must not contradict the sender's earlier votes, and any vote or entry that it
+     * acknowledges must already be durable.
      */
     public void onSend(Message message) {
         if (copied.contains(message.from())) {
@@ -267,7 +273,7 @@ public final class RaftChecker {
         }
     }
 
-    /** Reads a member's durable log up to date and returns it; null if the member has not run yet. */
+    /** Reads any newly synced records of a member's log, and returns that log; null if the member has not run yet. */
     @Nullable
     public DurableLog refreshed(long id) {
         DurableLog disk = disks.get(id);
@@ -294,8 +300,8 @@ public final class RaftChecker {
     }
 
     /**
-     * Checks that a leader is the only one of its term and has all committed entries. Returns true for a term's first
-     * report.
+     * Checks that a leader is the only one of its term and has all committed entries. Returns true if this is the first
+     * call for that term.
      */
     public boolean onLeader(long id, long term) {
         Long first = leaders.putIfAbsent(term, id);
@@ -332,8 +338,8 @@ public final class RaftChecker {
      * @param configuration the leader's current configuration; it may have used the previous one to commit
      */
     public void onCommit(long id, long term, long index, ConfState configuration) {
-        // Record both halves of a joint configuration. A committed entry must have reached at least the smaller
-        // majority.
+        // Record both voter sets of a joint configuration. The check below requires only the smallest majority among
+        // the recent voter sets.
         onVoters(new TreeSet<>(configuration.votersOutgoing()));
         onVoters(new TreeSet<>(configuration.voters()));
         if (index <= committedUpTo || configurations.isEmpty() || !copied.isEmpty()) {

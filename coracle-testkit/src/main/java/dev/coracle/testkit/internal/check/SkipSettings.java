@@ -16,8 +16,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Acts as an operator who follows the guide: when a member stops because a command throws, it configures later starts
- * to skip that command's entry. It also checks {@link Invariant#SKIPPED_ONCE}.
+ * Simulates an operator who deals with a command that throws in {@code apply}. When a member stops for that reason, all
+ * members that start later are configured to skip the command's log entry. This class also checks
+ * {@link Invariant#SKIPPED_ONCE}.
  */
 public final class SkipSettings {
     private static final Pattern ADVICE = Pattern.compile("skipEntry set to \"(\\p{XDigit}+):(\\d+)\"");
@@ -38,7 +39,7 @@ public final class SkipSettings {
     private final ViolationSink violations;
     /** By request number, the log index at which that request threw. */
     private final Map<Integer, Long> indexes = new TreeMap<>();
-    /** For each host, the log indexes that its latest start was told to skip. */
+    /** For each host, the log indexes that its member was configured to skip when it last started. */
     private final Map<Host, List<Long>> given = new HashMap<>();
 
     private String clusterId = "";
@@ -52,8 +53,8 @@ public final class SkipSettings {
     }
 
     /**
-     * Adds the entries to skip to a member's builder. A member with an empty directory gets none, so a joiner that
-     * replays such an entry stops once.
+     * Configures a starting member to skip the log entries whose commands are known to throw. This is not done for a
+     * member with an empty data directory, so a new member may stop once at such an entry.
      */
     public void configure(Host host, RaftBuilder<?, ?, ?> builder) {
         byte[] file = host.disk().durableBytes(MemberFiles.DIRECTORY.resolve("cluster"), 0, Integer.MAX_VALUE);

@@ -84,13 +84,16 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
         return new CheckedMachine(member, own, machine);
     }
 
-    /** From now on, words the advice in violations for state machines on disk instead of those on the heap. */
+    /** Makes later violation messages give advice for on-disk state machines instead of in-memory ones. */
     public void explainCheckpoints() {
         incompleteStateAdvice = "checkpoint must save all that was applied, also what is still in memory,"
                 + " and open must load or reset all that the machine keeps on the heap";
     }
 
-    /** Sets a callback that gets each command and the state machine of the first member that has applied it. */
+    /**
+     * Sets a callback that runs once for each command, on the first member to apply it. It gets the command and that
+     * member's state machine.
+     */
     public void setAfterApply(BiConsumer<C, StateMachine<C, R>> observer) {
         afterApply = observer;
     }
@@ -105,9 +108,9 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
     }
 
     /**
-     * Turns on stricter checks: each snapshot is also written at the moment that it is pinned, and an exception from
-     * {@code restore} is a violation. They are off in a user's own scenario, which may count these calls or make them
-     * fail.
+     * Turns on two stricter checks. Each snapshot is serialized both when it is taken and when it is written, to detect
+     * changes in between. And an exception from {@code restore} counts as a violation. Both are off by default, because
+     * a hand-written test may count these calls or make them fail.
      */
     public void diagnoseSnapshots() {
         diagnosing = true;
@@ -228,7 +231,10 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
             this.machine = machine;
         }
 
-        /** Sets code that runs before each snapshot is pinned. The code may throw or hang, to simulate a bug. */
+        /**
+         * Sets code that runs at the start of each call of {@link #snapshot}. The code may throw or hang, to simulate a
+         * bug.
+         */
         public void setBeforePin(Runnable code) {
             beforePin = code;
         }
@@ -350,7 +356,8 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
         private byte[] currentBytes() {
             try {
                 if (diagnosing && openPin != null) {
-                    // Release the open pin first, because a state machine need not support several pins at once.
+                    // Close the snapshot that is still open first, because a state machine need not support two open
+                    // snapshots.
                     openPin.writeEarly();
                 }
                 try (PinnedState pinned = machine.snapshot()) {
@@ -373,7 +380,7 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
             private final long pinnedState = diagnosing ? currentState() : 0;
             private PinnedState pinned = machine.snapshot();
 
-            /** Copies the pinned state into memory, and releases the state machine's pin. */
+            /** Copies this snapshot's bytes into memory, and closes the underlying snapshot of the state machine. */
             void writeEarly() throws IOException {
                 byte[] state = bytes(pinned);
                 close();

@@ -1,8 +1,8 @@
 /**
- * The checks of what must hold within one Raft cluster: its logs, its state machines and the calls of its clients.
+ * Checks the invariants of one Raft cluster, by observing its logs, its state machines and the calls of its clients.
  *
- * <p>May use the API's values and interfaces, and the internal packages up to {@code fault} in the order of
- * ARCHITECTURE.md. Internal: not covered by the API's compatibility promise.
+ * <p>Of the testkit's internal packages, this one may depend only on {@code base}, {@code world} and {@code fault}.
+ * From the public API it may use only value types and interfaces. It is internal, and may change in any release.
  */
 @NullMarked
 package dev.coracle.testkit.internal.check;

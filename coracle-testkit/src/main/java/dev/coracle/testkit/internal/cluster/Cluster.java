@@ -61,7 +61,10 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
     /** How long the process of a stopped member lives on, so that its threads can deliver the last answers. */
     private static final long LAST_ANSWERS_NANOS = 1_000_000;
 
-    /** After this time a log checks again that its files exist, even if its host's clock is slow. */
+    /**
+     * A member checks periodically that its log files still exist. After this delay the next check is due, even on a
+     * slow clock.
+     */
     private static final Duration FILE_CHECK_DELAY = Duration.ofMillis(20);
 
     /** The default size of a log segment. It is small, because all simulated disks share the heap of one test. */
@@ -194,8 +197,8 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
     }
 
     /**
-     * Starts the founder of a cluster. If a member on one of the hosts {@code companions} already has a cluster, the
-     * founder joins that cluster instead. If the host's disk has data, the member resumes from it.
+     * Starts a member that creates a new cluster. If a member on one of the hosts {@code companions} is already in a
+     * cluster, it joins that cluster instead. If its disk has data, it resumes from that data.
      */
     public void startFounder(int host, List<Integer> companions) {
         raftChecker.onFirstVoters(Set.of(1L));
@@ -274,8 +277,8 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
     }
 
     /**
-     * Gives a {@link DiskStateMachine} real files for the life of the host's process. Other machines are returned
-     * unchanged.
+     * If the machine is a {@link DiskStateMachine}, wraps it so that it runs in a real temporary directory until the
+     * host's process ends. Otherwise returns it unchanged.
      */
     public <A, B extends @Nullable Object> StateMachine<A, B> adapt(Host host, StateMachine<A, B> machine) {
         if (!(machine instanceof DiskStateMachine<A, B> onDisk)) {
@@ -324,15 +327,15 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
     }
 
     /**
-     * Deletes the data directory of a running member, as an operator might by mistake. The member is then paused for 20
-     * ms. After that time, its log checks that its files exist before it acknowledges anything.
+     * Deletes the data directory of a running member, as an operator might by mistake. Then pauses the member for 20
+     * ms, so that its periodic check for missing log files is due before it acknowledges anything else.
      */
     public void removeDirectory(int host) {
         MemberState state = state(host);
         RaftNode node = node(host);
         if (node != null) {
-            // Let the checker read the log before it disappears: the member may still acknowledge entries that are
-            // durable now.
+            // Read the log into the safety checker before deleting it, because the member may still acknowledge entries
+            // that it has already synced.
             var unused = raftChecker.refreshed(node.id());
         }
         state.host.disk().remove(MemberFiles.DIRECTORY);
@@ -448,8 +451,8 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
     }
 
     /**
-     * Sends a request to the member on a host without waiting for the answer. Returns false if no member can be asked
-     * there.
+     * Sends a request to the member on a host without waiting for the answer. Returns false if no member runs there, or
+     * if it does not know the cluster's membership yet.
      */
     public boolean onMember(int host, String call, Function<Raft<?, ?, ?>, CompletableFuture<?>> request) {
         Raft<?, ?, ?> raft = member(host);
@@ -558,15 +561,16 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
     }
 
     /**
-     * Periodically checks that a member answers a status request, that its backlog is bounded, and that its snapshots
-     * match.
+     * Periodically checks a member: it must answer a status request, have a bounded backlog, and have the same snapshot
+     * files as the other members.
      */
     private void watch(int host, MemberState state, SimProcess process, RaftNode node) {
         process.after(WATCH_NANOS, () -> {
             if (node.hasStopped() || state.checkedNode != node) {
                 return;
             }
-            // Checkpoints of equal states have different files, so only snapshots from the heap are compared.
+            // On-disk state machines may write different files for equal states, so compare snapshot files only for
+            // in-memory state machines.
             if (!state.damaged && diskMachines == null) {
                 raftChecker.onSnapshots(node.id(), state.host.disk(), MemberFiles.SNAPSHOTS, state.snapshots);
             }
@@ -612,7 +616,7 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
         void run(World world) throws IOException, StartException, StorageException;
     }
 
-    /** Runs maintenance in a temporary process on a host. No member may be running on that host. */
+    /** Runs {@code work} on a host's disk, in a temporary process. No member may be running on that host. */
     public void maintain(int host, Maintenance work) throws IOException, StartException, StorageException {
         Host machine = state(host).host;
         try {
@@ -623,7 +627,8 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
     }
 
     /**
-     * Replaces a host's disk by a copy of the disk of member {@code id}. The copy need not keep that member's promises.
+     * Replaces a host's disk by {@code copy}, which was copied from member {@code id}. The copy may lack votes and
+     * entries that the member has acknowledged, so the checks that rely on those are turned off.
      */
     public void putCopy(int host, SimDisk copy, long id) {
         state(host).host.replaceDisk(copy);
@@ -635,7 +640,7 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
         return raftChecker;
     }
 
-    /** Passes the members' messages to the checks. */
+    /** Observes the network, and passes each Raft message and snapshot transfer to the invariant checkers. */
     private final class Traffic implements SimulatedNetwork.Observer {
         @Override
         public void onSend(Message message) {

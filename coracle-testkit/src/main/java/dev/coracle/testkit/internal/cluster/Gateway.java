@@ -20,8 +20,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way by which a client sends one request: through a member in its own process, or through a {@link RaftClient}.
- * Where the API has equivalent overloads, a gateway picks one at random.
+ * Sends one client request, either through a member in the client's own process or through a {@link RaftClient}. Where
+ * the API has equivalent overloads, it picks one at random.
  */
 public abstract class Gateway<C, R> {
     final CallTracker calls;
@@ -36,7 +36,10 @@ public abstract class Gateway<C, R> {
         this.random = random;
     }
 
-    /** Returns the member or remote client that sends the request. A session belongs to the proposer that opened it. */
+    /**
+     * Returns the member or remote client that sends the request. A {@code ClientSession} object sends only through the
+     * one that created it.
+     */
     public abstract Proposer<C, R> proposer();
 
     public abstract CompletableFuture<R> query(C query, Consistency consistency);
@@ -50,8 +53,8 @@ public abstract class Gateway<C, R> {
     }
 
     /**
-     * Proposes a command. The {@code proposer} is obtained only when the process makes the call, which a pause may
-     * delay.
+     * Proposes a command. {@code proposer} is evaluated only when the simulated process makes the call, which is later
+     * if the process is paused.
      */
     public CompletableFuture<R> propose(Class<?> type, Supplier<Proposer<C, R>> proposer, C command) {
         return usesDefaultTimeout()

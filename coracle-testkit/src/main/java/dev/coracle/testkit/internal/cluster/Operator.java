@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Simulates the person who runs a cluster. The operator restarts members as their error messages advise, and removes
- * members that have lost their disks so that they can join under new ids. Faults ask the operator how much more the
- * cluster can lose.
+ * members that have lost their disks so that they can join under new ids. Before a fault destroys a disk or removes a
+ * voter, it asks this class whether the cluster can survive that.
  */
 public final class Operator {
     private static final int MIN_VOTERS = 3;
@@ -31,26 +31,36 @@ public final class Operator {
     private final int firstHosts;
     private final List<HostRecord> hostRecords = new ArrayList<>();
 
-    /** The request times of the removals and demotions of voters that have not been confirmed yet. */
+    /** For each unconfirmed request to remove or demote a voter, the time at which it was made. */
     private final List<Duration> openReductions = new ArrayList<>();
 
     /** The operator's notes on the member of one host. */
     private static final class HostRecord {
-        /** The addresses that this member was given when it was last started as a joiner. */
+        /**
+         * The addresses of the other members that this member was given when it was last started in order to join the
+         * cluster.
+         */
         List<String> given = List.of();
 
-        /** Whether this member is started as a joiner, because it was added later, has left, or has lost its data. */
+        /**
+         * Whether this member must join the cluster when it starts, instead of being an initial member. True if it was
+         * added later, has left, or has lost its data.
+         */
         private boolean joins;
 
-        /**
-         * The id that this member had when it lost its disk, until that id is removed from the cluster; otherwise 0.
-         */
+        /** If this member has lost its disk, its old id. Reset to 0 when that id has been removed from the cluster. */
         private long lostId;
 
-        /** Whether the new member replaces the id that lost its disk, instead of waiting until that id is removed. */
+        /**
+         * Whether this member, after losing its disk, asks to replace its old id when it joins again. If false, the old
+         * id must be removed separately.
+         */
         private boolean replaces;
 
-        /** This member's id while its disk is damaged and it has not yet refused to start on that disk; otherwise 0. */
+        /**
+         * If a fault has damaged this member's disk, the member's id; otherwise 0. Reset when the disk is replaced
+         * after a failed start.
+         */
         private long damagedId;
 
         /** Whether this member's cluster was replaced by a new one, so that the member is not restarted. */
@@ -128,8 +138,8 @@ public final class Operator {
     }
 
     /**
-     * Tells whether a host still has all the data that its member stored. A disk that was lost under an earlier id does
-     * not count.
+     * Tells whether the disk of a host's member is neither lost nor damaged. A member that has joined again under a new
+     * id counts as intact.
      */
     public boolean hasIntactDisk(int host) {
         HostRecord hostRecord = hostRecords.get(host);
@@ -147,8 +157,8 @@ public final class Operator {
     }
 
     /**
-     * Tells whether the cluster can afford {@code count} fewer voters. It cannot while an earlier reduction may still
-     * be in progress or a disk is lost or damaged, because one voter too few would cost the majority for good.
+     * Tells whether it is safe to remove or demote {@code count} voters. It is not while an earlier such change may be
+     * in progress, or while a disk is lost or damaged. The cluster could then lose its majority permanently.
      */
     public boolean canLoseVoters(int count) {
         NodeView leader = leader();
@@ -161,8 +171,9 @@ public final class Operator {
     }
 
     /**
-     * Tells whether a fault may request the removal or demotion of a voter. The cluster itself refuses if too few other
-     * voters answer. It cannot detect a damaged disk of a running member, so no disk may be damaged.
+     * Tells whether a fault may request the removal or demotion of a voter. The cluster itself refuses such a request
+     * if too few other voters answer. But it cannot know that a running member's disk is damaged, so this returns false
+     * if any disk is.
      */
     public boolean mayAskForFewerVoters() {
         NodeView leader = leader();
@@ -183,22 +194,24 @@ public final class Operator {
 
     // ---- records of faults
 
-    /** Records that a host was added, whose member is to start as a joiner. */
+    /** Records that a host was added. Its member will join the existing cluster when it starts. */
     public void onHostAdded() {
         HostRecord hostRecord = new HostRecord();
         hostRecord.joins = true;
         hostRecords.add(hostRecord);
     }
 
-    /** Records that the member with this id has lost the disk of its host. */
+    /** Records that member {@code id}, on the given host, has lost its disk. */
     public void onDiskLost(int host, long id) {
         hostRecords.get(host).lostId = id;
-        // A founder that is listed alone would start a second cluster on its empty disk. EMPTY_FOUNDER tests that case.
+        // If the cluster began with one member, that member must now join: with its original settings and an empty disk
+        // it would create a second cluster. Fault.EMPTY_FOUNDER tests that case.
         hostRecords.get(host).joins |= firstHosts == 1;
     }
 
     /**
-     * Makes a member that lost its disk start as a joiner. With {@code replaces}, it names the old id that it replaces.
+     * Makes a member that lost its disk join as a new member at its next start. If {@code replaces} is true, it asks to
+     * replace its old id.
      */
     public void rejoinAtOnce(int host, boolean replaces) {
         hostRecords.get(host).joins = true;
@@ -233,7 +246,8 @@ public final class Operator {
             }
         }
         if (hostRecord.damagedId != 0 && cluster.startFailure(host) instanceof StorageException) {
-            // The error advises removing the member, and letting it join again with an empty directory.
+            // The member refused to start on its damaged disk. Do as its error message advises: remove it from the
+            // cluster, and let it join again with an empty directory.
             onDiskLost(host, hostRecord.damagedId);
             hostRecord.damagedId = 0;
             processes.host(host).replaceDisk();
@@ -257,8 +271,9 @@ public final class Operator {
     }
 
     /**
-     * Tells whether an initial member has moved to an address that a running joiner was not given. An initial member's
-     * own list names no joiners, so, as the guide says, one of the two must be told where the other listens.
+     * Tells whether an initial member has moved to an address that some later member does not know. The initial member
+     * is configured only with the other initial members, so neither could find the other unless the operator supplies
+     * an address.
      */
     private boolean isUnknownToAJoiner(int first) {
         return cluster.id(first) != 0
@@ -282,7 +297,8 @@ public final class Operator {
     }
 
     /**
-     * Restarts all members that are down, removes those that have lost their disks, and leaves a joint configuration.
+     * Restarts all members that are down, removes those that have lost their disks, and asks the leader to end any
+     * joint configuration.
      */
     public void repair() {
         removeLost();
@@ -305,8 +321,8 @@ public final class Operator {
     }
 
     /**
-     * Asks the leader to remove the ids that have lost their disks. Once an id is gone, its host may join under a new
-     * one.
+     * Asks the leader to remove the members that have lost their disks. After its removal, such a member may join again
+     * under a new id.
      */
     private void removeLost() {
         for (HostRecord hostRecord : hostRecords) {

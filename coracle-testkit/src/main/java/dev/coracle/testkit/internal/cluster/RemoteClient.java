@@ -44,7 +44,7 @@ public final class RemoteClient<T> {
         return client;
     }
 
-    /** Counts the outcome of a call towards the replacement of the current client, and returns the same call. */
+    /** Watches a call, and discards the current client if too many calls in a row have failed. Returns {@code call}. */
     public <V extends @Nullable Object> CompletableFuture<V> track(CompletableFuture<V> call) {
         T asked = get();
         var unused = call.whenComplete((result, failure) -> {
@@ -61,8 +61,8 @@ public final class RemoteClient<T> {
     }
 
     /**
-     * Tells whether a cluster without a leader could have given this result. Such an answer does not bind a client to
-     * its cluster.
+     * Tells whether a cluster without a leader could have given this result. A client remembers its cluster's id from
+     * its first answer, but not from such an answer.
      */
     private static boolean mayBeWithoutLeader(@Nullable Object result) {
         if (result instanceof List<?> list) {
@@ -76,8 +76,9 @@ public final class RemoteClient<T> {
     }
 
     /**
-     * Closes the client unless its cluster has answered it. Call this before another cluster of the same name takes
-     * over an address, because a client without a first answer cannot tell the two clusters apart.
+     * Closes the client if it has never had an answer. Call this before another cluster of the same name takes over an
+     * address. A client learns its cluster's id from the first answer, and until then cannot tell the two clusters
+     * apart.
      */
     public void discardIfUnanswered() {
         if (!answered) {

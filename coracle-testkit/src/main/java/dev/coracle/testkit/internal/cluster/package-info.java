@@ -1,8 +1,8 @@
 /**
  * Starting, stopping and repairing the members of a cluster, and the ways by which clients reach them.
  *
- * <p>May use the API's values and interfaces, and the internal packages up to {@code store} in the order of
- * ARCHITECTURE.md. Internal: not covered by the API's compatibility promise.
+ * <p>This package may depend on the testkit's other internal packages, except {@code nemesis} and {@code run}. From the
+ * public API it may use only value types and interfaces. It is internal, and may change in any release.
  */
 @NullMarked
 package dev.coracle.testkit.internal.cluster;

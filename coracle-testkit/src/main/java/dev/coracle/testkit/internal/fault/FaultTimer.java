@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Schedules the steps of faults and their repairs. While the timer is held, all of them are postponed, so that nothing
- * breaks and nothing is repaired.
+ * Schedules the delayed actions of faults, and their repairs. Between {@link #hold} and {@link #release} these are
+ * postponed, so that nothing breaks and nothing is repaired.
  */
 public final class FaultTimer {
     /** The duration to give a fault that should last until it is explicitly repaired. */
@@ -34,7 +34,7 @@ public final class FaultTimer {
         });
     }
 
-    /** Schedules a step of a fault. The step is dropped if the faults have ended by then. */
+    /** Schedules a delayed action of a fault. The action is dropped if fault injection has ended by then. */
     public void unlessEnded(Duration delay, Runnable step) {
         after(delay, () -> {
             if (!ended) {

@@ -85,7 +85,10 @@ public final class NetworkFaults {
         }
     }
 
-    /** Cuts random links between the hosts, but none of the host {@code middle}, which still reaches all others. */
+    /**
+     * Cuts random links between hosts. The host {@code middle} keeps all its links, so it still reaches every other
+     * host.
+     */
     private void bridge(int middle, SplittableRandom random) {
         for (int from = 0; from < processes.hosts(); from++) {
             boolean left = random.nextBoolean();
@@ -107,7 +110,8 @@ public final class NetworkFaults {
     }
 
     /**
-     * Makes a firewall refuse most other hosts' connections to a host, and usually that host's connections to them too.
+     * Simulates a firewall that refuses connections to {@code host} from most other hosts. Usually it refuses the
+     * opposite direction too.
      */
     public void refuseConnections(int host, SplittableRandom random) {
         for (int other = 0; other < processes.hosts(); other++) {

@@ -1,8 +1,9 @@
 /**
- * The faults of networks, disks and processes, which can hit any simulated program, and the timer for their repairs.
+ * Injects network, disk and process faults, and schedules their repairs. These faults do not depend on the program that
+ * a host runs.
  *
- * <p>May use the API's values and interfaces, and the internal packages up to {@code world} in the order of
- * ARCHITECTURE.md. Internal: not covered by the API's compatibility promise.
+ * <p>Of the testkit's internal packages, this one may depend only on {@code base} and {@code world}. From the public
+ * API it may use only value types and interfaces. It is internal, and may change in any release.
  */
 @NullMarked
 package dev.coracle.testkit.internal.fault;

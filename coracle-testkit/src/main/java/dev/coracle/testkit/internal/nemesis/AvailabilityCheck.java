@@ -24,8 +24,8 @@ public final class AvailabilityCheck {
     public static final int ELECTION_TIMEOUTS = 20;
 
     /**
-     * A trial ends without a verdict after this many election timeouts. That happens if members of its majority keep
-     * leaving or stopping.
+     * The check is abandoned without a verdict after this many election timeouts. That happens if the repaired members
+     * keep leaving or stopping.
      */
     private static final int MAX_STEPS = 3 * ELECTION_TIMEOUTS;
 
@@ -51,18 +51,20 @@ public final class AvailabilityCheck {
     }
 
     /**
-     * Starts a trial that a healthy majority can write. The majority leaves out the host {@code victim} if possible.
+     * Repairs a majority of the voters, and starts checking that it can commit a write. If possible, the host
+     * {@code victim} stays broken.
      */
     void check(int victim, SplittableRandom random) {
         new Trial(List.of(victim), random, index -> timer.release()).step();
     }
 
     /**
-     * Starts a trial that a majority without the {@code victims} can write. Then runs the membership {@code change},
-     * and checks {@link Invariant#NEW_VOTERS_STORE} before any fault is repaired.
+     * Repairs a majority that excludes the {@code victims}, and checks that it can commit a write. Then runs the
+     * membership {@code change}, and checks {@link Invariant#NEW_VOTERS_STORE} while the other hosts are still broken.
      */
     void checkChange(List<Integer> victims, SplittableRandom random, Runnable change) {
-        // Wait first, so that membership changes that were approved before the trial can take effect.
+        // After the write, wait before making the change, so that membership changes that were accepted earlier can
+        // take effect.
         LongConsumer settle = index -> processes.after(ELECTION_TIMEOUT.multipliedBy(3), () -> judge(change, index));
         new Trial(victims, random, settle).step();
     }
@@ -92,14 +94,14 @@ public final class AvailabilityCheck {
     }
 
     private final class Trial {
-        /** All hosts, in the order in which the trial picks them for its majority. */
+        /** All hosts, in the order in which they are picked to be repaired until they form a majority. */
         private final List<Integer> candidates = new ArrayList<>();
 
         private final List<Integer> healthy = new ArrayList<>();
         private final LongConsumer served;
         private int steps;
 
-        /** The number of election timeouts since a host of the majority was last repaired or started. */
+        /** The number of election timeouts since this check last repaired or started a host. */
         private int waited;
 
         private boolean over;
@@ -144,9 +146,9 @@ public final class AvailabilityCheck {
         }
 
         /**
-         * Repairs and starts enough hosts for a majority. During a membership change, members may use different
-         * configurations, so a majority of each is repaired as far as its members still exist. Returns false if the
-         * newest configuration has lost too many disks.
+         * Repairs and starts enough hosts to form a majority. During a membership change, members may use different
+         * configurations, so this tries to repair a majority of each. Returns false if too many voters of the last
+         * committed configuration have lost their disks.
          */
         private boolean healMajority() {
             boolean possible = healMajority(cluster.raftChecker().committedBy());

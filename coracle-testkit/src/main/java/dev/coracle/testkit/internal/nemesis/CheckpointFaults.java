@@ -20,8 +20,8 @@ import java.util.Set;
 import java.util.SplittableRandom;
 
 /**
- * Injects the faults that concern only state machines on disk. Each fault also causes a checkpoint or a transfer for
- * the fault to hit.
+ * Injects faults into checkpoints, which are the snapshots of on-disk state machines. Each fault also makes a member
+ * take or receive a checkpoint, so that there is one to disturb.
  */
 public final class CheckpointFaults {
     public static final Set<Fault> ALL = EnumSet.range(Fault.FAILED_CHECKPOINT, Fault.NEW_LEADER_IN_TRANSFER);
@@ -52,7 +52,7 @@ public final class CheckpointFaults {
         this.timer = timer;
     }
 
-    /** Schedules the rolling upgrade that moves the members from the heap to the disk, if they began on the heap. */
+    /** Schedules a rolling upgrade to on-disk state machines, for the members that started with in-memory ones. */
     void begin(SplittableRandom random) {
         within(8, random, () -> {
             machines.setStartsOnHeap(false);
@@ -200,7 +200,10 @@ public final class CheckpointFaults {
         });
     }
 
-    /** Runs an action at a disk operation: the one {@code operation} places after the next access to a checkpoint. */
+    /**
+     * Waits for the next access to a checkpoint's files, and runs {@code action} when {@code operation} further disk
+     * operations have followed it.
+     */
     private static void atOperation(SimDisk disk, int operation, Runnable action) {
         int[] count = {0};
         disk.setFault((SimDisk.Operation kind, Path path) -> {

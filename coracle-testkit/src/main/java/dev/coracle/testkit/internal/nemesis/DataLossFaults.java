@@ -110,8 +110,8 @@ public final class DataLossFaults {
     }
 
     /**
-     * Makes all reads of one file of a checkpoint fail. If the file is a table, its links in later checkpoints fail
-     * too.
+     * Makes all reads of one file of a checkpoint fail. If later checkpoints share that file through hard links, reads
+     * of those fail too.
      */
     void failCheckpointReads(int host, SplittableRandom random) {
         SimDisk disk = processes.host(host).disk();
@@ -129,7 +129,7 @@ public final class DataLossFaults {
     private static Path anyCheckpointFile(SimDisk disk, SplittableRandom random) {
         Path path = MemberFiles.CHECKPOINTS;
         for (List<String> names = disk.durableNames(path); !names.isEmpty(); names = disk.durableNames(path)) {
-            // Prefer names that sort later, which lead to the newest checkpoint and its tables.
+            // Prefer names that sort later, because they lead to the newest checkpoint and its data files.
             path = path.resolve(names.get(Math.max(random.nextInt(names.size()), random.nextInt(names.size()))));
         }
         return path;
@@ -146,8 +146,8 @@ public final class DataLossFaults {
     }
 
     /**
-     * Returns whether the cluster can afford to lose all data of a host. If so, tells the operator that its disk is
-     * about to be damaged.
+     * Returns whether the cluster can survive the loss of all data on a host. If so, records that the host's disk is
+     * about to be damaged, so that no other fault destroys a second disk.
      */
     boolean reserveForDamage(int host) {
         Raft<?, ?, ?> raft = cluster.member(host);

@@ -7,6 +7,9 @@ public interface ExtraClients {
     /** Sends {@code times} requests at once to the member on a host. */
     void ask(int host, int times, SplittableRandom random);
 
-    /** Sends the member on a host the queries that would show if its state is stale. */
+    /**
+     * Sends read queries to the member on a host, so that the history shows it if that member answers from a stale
+     * state.
+     */
     void readAll(int host);
 }

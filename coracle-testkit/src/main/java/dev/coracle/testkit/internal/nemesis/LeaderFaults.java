@@ -11,11 +11,14 @@ import java.time.Duration;
 import java.util.SplittableRandom;
 
 /**
- * Injects the faults after which a member may wrongly believe that it still leads or is up to date. Extra clients write
- * at the real leader and read at that member, so that a stale answer shows in the history.
+ * Injects the faults after which a member may wrongly believe that it still leads or is up to date. Extra clients then
+ * write at the real leader and read at the outdated member, so that a stale answer shows in the history.
  */
 final class LeaderFaults {
-    /** The maximum number of times in one run that each kind of fault sends requests to a possibly deposed leader. */
+    /**
+     * Some faults send extra requests to a leader that may have been deposed. Each kind of fault does so at most this
+     * many times in a run.
+     */
     static final int MAX_PROBES = 12;
 
     private final Cluster<?, ?> cluster;
@@ -44,8 +47,8 @@ final class LeaderFaults {
     }
 
     /**
-     * Pauses a process. If it is the leader, it is first read from so that it may hold a lease. It then wakes up to
-     * waiting reads, after the others have committed new writes.
+     * Pauses a process. If it is the leader, this first sends it reads, so that it may acquire a leader lease. Near the
+     * end of the pause, the other members get new writes, and more reads are queued at the paused process.
      */
     void freeze(int host, SplittableRandom random) {
         boolean leads = host == cluster.leader();
@@ -99,8 +102,8 @@ final class LeaderFaults {
     }
 
     /**
-     * Kills and restarts a process {@code times} times in quick succession. After the last restart, the host is
-     * isolated and receives only replayed messages. It is then read from, while the other members commit new writes.
+     * Kills and restarts a process {@code times} times in quick succession. After the last restart, isolates the host
+     * and replays old messages to it. Then sends it reads while the other members commit new writes.
      */
     void crashLoop(int host, int times, SplittableRandom random) {
         processes.kill(host);
@@ -129,8 +132,9 @@ final class LeaderFaults {
     }
 
     /**
-     * Cuts all links to a leader while clients send it requests, which the others may still commit. The links are
-     * repaired when the others are so far ahead that the old leader needs a snapshot.
+     * Cuts all links towards a leader while clients send it requests. Its own messages still get out, so the other
+     * members may commit those requests. The links are repaired when the old leader is so far behind that it needs a
+     * snapshot.
      */
     void leaveBehind(int leader, SplittableRandom random) {
         network.deafen(leader);
@@ -147,8 +151,8 @@ final class LeaderFaults {
     }
 
     /**
-     * Reads from a leader so that it may hold a lease, and makes it transfer leadership. It then receives no messages,
-     * so it does not learn of its successor.
+     * Sends reads to a leader, so that it may acquire a leader lease, and makes it transfer leadership. Then drops all
+     * messages to it, so that it does not learn of its successor.
      */
     void transferAndDeafen(int leader, SplittableRandom random) {
         extraClients.readAll(leader);
@@ -167,8 +171,8 @@ final class LeaderFaults {
     }
 
     /**
-     * Reads from a leader so that it may hold a lease, and makes it look dead by refusing connections to it. Soon
-     * afterwards it is read from again.
+     * Sends reads to a leader, so that it may acquire a leader lease. Then refuses connections to it, so that the
+     * others think it is dead, and soon sends it more reads.
      */
     void refuseConnections(int leader, SplittableRandom random) {
         extraClients.readAll(leader);

@@ -109,7 +109,10 @@ public final class MemberFaults {
         return true;
     }
 
-    /** Asks a random member or the operator's client to remove the member on a host. */
+    /**
+     * Requests the removal of the member on a host. The request goes through a random member or through an admin
+     * client.
+     */
     boolean remove(int host, SplittableRandom random) {
         Raft<?, ?, ?> target = cluster.member(host);
         if (target == null || !operator.mayAskForFewerVoters()) {
@@ -199,8 +202,8 @@ public final class MemberFaults {
     }
 
     /**
-     * Asks the leader, through raftify's service, for one change that applies {@code type} to the members on all these
-     * hosts.
+     * Asks the leader for a single configuration change that applies {@code type} to the members on all these hosts. It
+     * uses the RPC service that Coracle offers for compatibility with the Raft library raftify.
      */
     private boolean change(List<Integer> hosts, ConfChangeType type, CompletableFuture<Boolean> done) {
         List<String> addresses = new ArrayList<>();

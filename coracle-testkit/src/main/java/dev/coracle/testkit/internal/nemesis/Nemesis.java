@@ -42,8 +42,8 @@ public final class Nemesis {
             Fault.LOST_CHECKPOINT_FILE);
 
     /**
-     * On average, one in this many faults is followed by an {@link AvailabilityCheck}. Faults that leave the broken
-     * member answering are followed by one more often.
+     * On average, one in this many faults is followed by an {@link AvailabilityCheck}. The check is more frequent after
+     * a hanging state machine or a hanging or full disk, because such a member still answers messages.
      */
     private static final int FAULTS_PER_TRIAL = 10;
 
@@ -129,7 +129,10 @@ public final class Nemesis {
         return done;
     }
 
-    /** Returns the sequence numbers of the faults that were injected, as opposed to drawn and skipped. */
+    /**
+     * Returns the sequence numbers of the faults that were injected. A fault that was chosen but then skipped also has
+     * a number, which is not in this set.
+     */
     public BitSet injectedNumbers() {
         return injectedNumbers;
     }
@@ -180,8 +183,8 @@ public final class Nemesis {
     }
 
     /**
-     * Picks the next fault. A cluster under faults can rarely afford to lose a disk, so faults that cost a disk are
-     * preferred when it can.
+     * Picks the next fault. The cluster is rarely healthy enough to survive the loss of a disk, so whenever it is,
+     * faults that destroy a disk are more likely.
      */
     private Fault nextFault() {
         // An upgrade completes only while all members answer, which is most likely at the beginning of a run.
@@ -206,8 +209,8 @@ public final class Nemesis {
     }
 
     /**
-     * Tells whether an {@link AvailabilityCheck} is in progress. The faults must not be ended then, because that would
-     * help it pass.
+     * Tells whether an {@link AvailabilityCheck} is in progress. Do not repair faults during one, because the check
+     * would then pass too easily.
      */
     public boolean isInTrial() {
         return timer.isHeld();
@@ -353,8 +356,8 @@ public final class Nemesis {
                 yield cluster.onMember(host, "Raft.snapshot/0", Raft::snapshot) && members.join(1);
             }
             case SECOND_CLUSTER -> {
-                // At the first member's address, the other cluster may be that same founder, started without its
-                // volume.
+                // If this is member 1, the other cluster's member may have the id 1 too. That simulates the cluster's
+                // first member being restarted without its data volume.
                 boolean founder = cluster.id(host) == 1 && faultRandom.nextBoolean();
                 yield done.getOrDefault(fault, 0) < MAX_MOVES
                         && otherClusters.mayStart()
@@ -408,7 +411,10 @@ public final class Nemesis {
         };
     }
 
-    /** Moves a host to a new address, and starts the founder of another cluster at the old address. */
+    /**
+     * Moves a host to a new address, and starts another cluster at the old address. That cluster's only member has the
+     * id {@code founder}.
+     */
     private void reuseAddress(int host, long founder) {
         String address = processes.address(host);
         move(host);
@@ -433,7 +439,8 @@ public final class Nemesis {
     }
 
     /**
-     * Makes a host miss several membership changes and some commands, and cuts its power in the append that catches up.
+     * Makes a host miss several membership changes and some commands. Then reconnects it, and cuts its power while it
+     * appends the missed entries.
      */
     private void tearAppend(int host, SplittableRandom faultRandom) {
         network.deafen(host);

@@ -29,12 +29,12 @@ import java.util.stream.IntStream;
  * {@link Invariant#CLUSTERS_APART}.
  */
 public final class OtherClusters {
-    /** The id of the founder of a cluster that is unrelated to the simulated one. */
+    /** The id of the only member of a second cluster that is unrelated to the cluster under test. */
     public static final long UNRELATED_ID = 1_000_000;
 
     /**
-     * How often a supervisor checks its founder. A founder has this long to stop after its original cluster has
-     * contacted it.
+     * How often the member of a second cluster is checked, and restarted if it has stopped. If it came from the cluster
+     * under test, it must stop within this time after that cluster contacts it.
      */
     private static final Duration CHECK_INTERVAL = Duration.ofNanos(2 * Timing.ELECTION_NANOS);
 
@@ -47,9 +47,9 @@ public final class OtherClusters {
     private boolean hasOtherKind;
 
     /**
-     * Creates the source of other clusters, none of which runs yet.
+     * Creates an instance. No other cluster is started yet.
      *
-     * @param kind the kind of the simulated cluster
+     * @param kind whether the cluster under test runs a store or an application
      * @param beforeReuse runs before another cluster takes over an address
      */
     public OtherClusters(Cluster<?, ?> cluster, ClusterKind kind, Runnable beforeReuse) {
@@ -68,28 +68,30 @@ public final class OtherClusters {
     }
 
     /**
-     * Starts a founder with an empty disk and the simulated cluster's name, as its own only member. A supervisor keeps
-     * restarting it for a while.
+     * Starts a one-member cluster with an empty disk and the same name as the cluster under test. For a while, its
+     * member is restarted whenever it stops.
      */
     void start(long id, String address) {
         beforeReuse.run();
         Host host = processes.addOutsider(address);
-        // A founder tells its original cluster from a later one by the wall clock, so this clock must be ahead.
+        // A member that lost its disk recognizes its original cluster as the older of the two by wall-clock time. So
+        // this host's clock must be ahead.
         host.jumpClock(Duration.ofDays(1).toNanos());
         new Founder(id, host, kind).supervise(CHECKS);
     }
 
     /**
-     * Tells whether a cluster of another kind may be started. A run has only one, because it could rightly serve the
-     * clients that are meant to be refused by a second one.
+     * Tells whether {@link #startOtherKind} may be called, which is once per run. A second call expects its test
+     * clients to be refused, but the cluster from the first call could rightly serve them.
      */
     boolean mayStartOtherKind() {
         return !hasOtherKind;
     }
 
     /**
-     * Starts a cluster of the other kind (store or application) at an address. Then checks that each cluster refuses
-     * the other's clients, and that a member of the other kind cannot join the simulated cluster.
+     * Starts a store cluster at an address if the cluster under test runs an application, and vice versa. Then checks
+     * that each cluster refuses the other's clients, and that the cluster under test refuses a new member of the wrong
+     * kind.
      */
     void startOtherKind(String address) {
         beforeReuse.run();

@@ -39,8 +39,9 @@ final class VersionFaults {
     }
 
     /**
-     * Publishes a new version, and upgrades each host at a random time. A member with the previous version is started
-     * after the first new command, and often also before it. About half of the versions also need a new level of Coracle.
+     * Releases a new application version, and upgrades each host at a random time. After the first command that needs
+     * the new version, and often also before it, starts one member with the previous version. About half of the new
+     * versions also need a higher Coracle feature level.
      */
     void inject(int victim, SplittableRandom random) {
         Runnable comeBack = () -> {

@@ -1,8 +1,8 @@
 /**
- * The choice of faults in a run, and the faults that need to know the members, their roles or their files.
+ * Chooses the faults of a run. Also implements the faults that depend on the cluster's membership, leader or files.
  *
- * <p>May use the API's values and interfaces, and the internal packages up to {@code cluster} in the order of
- * ARCHITECTURE.md. Internal: not covered by the API's compatibility promise.
+ * <p>This package may depend on the testkit's other internal packages, except {@code run}. From the public API it may
+ * use only value types and interfaces. It is internal, and may change in any release.
  */
 @NullMarked
 package dev.coracle.testkit.internal.nemesis;

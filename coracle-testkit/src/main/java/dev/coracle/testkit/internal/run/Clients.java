@@ -119,7 +119,10 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
         }
     }
 
-    /** Sends the workload's last queries to the member on a host and waits for them. Returns false if one fails. */
+    /**
+     * Sends each of {@link Workload#lastQueries} to the member on a host and waits for the answers. Returns false if
+     * one fails.
+     */
     boolean askLastQueries(int host) {
         for (Workload.Action<C, R, S> query : workload.lastQueries()) {
             if (cluster.member(host) == null) {
@@ -324,7 +327,7 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
         }
 
         /**
-         * Wraps a callback so that it is ignored if the client has given up the try with the number {@code tryNumber}.
+         * Wraps a callback so that it runs only if attempt {@code tryNumber} is still this command's latest attempt.
          */
         private <T> Consumer<T> ifLatest(int tryNumber, Consumer<T> next) {
             return outcome -> {

@@ -13,9 +13,9 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Checks the checkpoints after all faults have ended: the leader must be able to take one, and no member may keep more
- * than one. Members that still run on the heap, or whose files may be damaged without their knowledge, are restarted
- * first.
+ * After all faults have ended, checks that the leader can take a checkpoint and that no member keeps more than one.
+ * First restarts the members that still have in-memory state machines, and those whose files may have undetected
+ * damage.
  */
 final class FinalCheckpoints {
     private final Cluster<?, ?> cluster;

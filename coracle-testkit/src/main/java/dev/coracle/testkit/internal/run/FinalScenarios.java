@@ -29,10 +29,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * Ends a run with one drastic action on the recovered cluster: putting back an older copy of a directory, starting a
  * clone, rebuilding the cluster from a backup or from one survivor, or letting a member leave while others are down.
- * The last queries then show that no acknowledged command was lost.
+ * The workload's final queries then show that no acknowledged command was lost.
  */
 final class FinalScenarios {
-    /** Long enough for all members to connect to each other, and to record which directories they have admitted. */
+    /**
+     * Long enough for all members to connect to each other, and to record the identity of each other's data
+     * directories.
+     */
     private static final Duration SETTLING_TIME = Duration.ofSeconds(3);
 
     private static final Duration STEP = Duration.ofMillis(200);
@@ -64,7 +67,8 @@ final class FinalScenarios {
         int chosen = members.get(random.nextInt(members.size()));
         int action = random.nextInt(6);
         if (members.size() == 1) {
-            // Skip the actions with copies: a single member has no peer that could tell it from its copy.
+            // Skip the scenarios that start a member on a copied directory. Only a peer can detect a copy, and a single
+            // member has none.
             action = 3 + action % 3;
         }
         int sound = withIntactDisk(chosen, members);
@@ -83,8 +87,8 @@ final class FinalScenarios {
     }
 
     /**
-     * Replaces the cluster by a new one with a single member, which starts from a backup or from a survivor that is
-     * behind.
+     * Replaces the cluster by a new one-member cluster with an older state. That state comes from a backup, or from the
+     * disk of a member that missed the last writes.
      *
      * @param meanwhile lets time pass, during which the old cluster commits writes that the new one will lack
      * @return the host of the new member, which is still starting
@@ -120,8 +124,8 @@ final class FinalScenarios {
     }
 
     /**
-     * Returns {@code chosen}, or another member if its disk is damaged. A damaged directory would be refused for the
-     * damage, and not for the reason that is being tested.
+     * Returns the host {@code chosen} if its disk is intact, and otherwise another host whose disk is. A member would
+     * refuse a damaged directory because of the damage, which would hide the behaviour under test.
      */
     private int withIntactDisk(int chosen, List<Integer> members) {
         return operator.hasIntactDisk(chosen)
@@ -213,8 +217,8 @@ final class FinalScenarios {
     private int recoverFromSurvivor(int survivor) throws IOException, StartException, StorageException {
         Raft<?, ?, ?> running = cluster.member(survivor);
         if (running != null && !cluster.skips().isEmpty()) {
-            // Take a snapshot, so that the new cluster does not replay the skipped entries and needs no setting to skip
-            // them.
+            // The log has entries that throw and that members are configured to skip. Take a snapshot, so that the new
+            // cluster does not replay them and needs no such configuration.
             running.snapshot().join();
         }
         loseAll(cluster.id(survivor));
@@ -227,7 +231,10 @@ final class FinalScenarios {
         return survivor;
     }
 
-    /** Cuts the power of all hosts, after telling the checker that the data of member {@code copied} will be reused. */
+    /**
+     * Cuts the power of all hosts. First tells the safety checker that the data of member {@code copied} will start a
+     * new cluster.
+     */
     private void loseAll(long copied) {
         cluster.raftChecker().onCopy(copied);
         for (int host = 0; host < processes.hosts(); host++) {
@@ -236,8 +243,8 @@ final class FinalScenarios {
     }
 
     /**
-     * Starts the founder of a new cluster, and checks that it keeps leading when one joiner crashes and another joins
-     * and leaves.
+     * Starts the first member of a new cluster. Checks that it remains the leader after one new member crashes while
+     * joining, and after another joins and leaves.
      */
     private void exerciseNewCluster(int first) {
         BooleanSupplier leads = () -> cluster.leader() == first;

@@ -33,12 +33,15 @@ final class HarmfulRequest<C, R extends @Nullable Object> {
     /** The timeout of the harmful request: long enough for a client to give up on two members and reach a third. */
     private static final Duration TIMEOUT = Duration.ofMillis(2_500);
 
-    /** The wait before the request, so that members that have just started or caught up are stable. */
+    /**
+     * How long to wait before sending the harmful request, so that members that have just started or caught up are
+     * stable.
+     */
     private static final Duration SETTLING = Duration.ofNanos(3 * Timing.ELECTION_NANOS);
 
     /**
-     * The kinds of the internal calls that make a member pin its state: for a backup, a verification, and a
-     * verification's trial.
+     * The type codes of the internal RPCs that make a member take a snapshot or digest of its state: one for backups,
+     * and two for verifying that the members' states are equal.
      */
     private static final List<Integer> PINNING_CALLS = List.of(17, 40, 41);
 
@@ -69,8 +72,8 @@ final class HarmfulRequest<C, R extends @Nullable Object> {
     }
 
     /**
-     * Sends the request, checks its effects, and releases the members that hang. If a member stops instead, the cluster
-     * reports it.
+     * Sends the harmful request, checks its effects, and unblocks the members that hang. If a member stops instead,
+     * {@link Cluster} reports that as a violation.
      */
     void run() {
         processes.run(SETTLING);
@@ -130,7 +133,7 @@ final class HarmfulRequest<C, R extends @Nullable Object> {
         processes.runUntil(() -> !hung.isEmpty(), TIMEOUT);
         CompletableFuture<?> behind = client.query(application.emptyQuery(host -> {}), TIMEOUT);
         if (random.nextBoolean()) {
-            // Also test a change of leader before the member has noticed that it hangs.
+            // Also test a change of leader that happens before the blocked member has noticed that its query hangs.
             long term = Objects.requireNonNull(cluster.node(leader)).view().term();
             cluster.onMember(leader, "Raft.stepDown/1", raft -> raft.stepDown(term));
         }

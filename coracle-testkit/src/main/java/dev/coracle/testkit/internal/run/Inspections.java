@@ -36,16 +36,21 @@ final class Inspections<C, R extends @Nullable Object> {
     private static final long MEAN_PAUSE_NANOS = 2 * Timing.ELECTION_NANOS;
     private static final Duration REQUEST = Timing.REQUEST_TIMEOUT;
 
-    /** The time limit for collecting reports: enough to find the members, and for the slowest member to answer. */
+    /**
+     * The time limit for collecting the status of all members: enough to find them, and for the slowest one to answer.
+     */
     private static final Duration REPORT_TIMEOUT = REQUEST.plusSeconds(5);
 
     /**
-     * The time limit for calls whose duration depends on the size of the state. They only have to end after the faults
-     * have ended.
+     * The time limit for snapshots and backups, whose duration depends on the size of the state. It is very long,
+     * because they need not complete until the faults have ended.
      */
     private static final Duration SAVE_TIMEOUT = Duration.ofHours(1);
 
-    /** After this long without a leader, a member may take a snapshot that covers only the entries that it knows. */
+    /**
+     * A requested snapshot must normally include all acknowledged commands. After this long without a leader, a member
+     * may instead snapshot only what it has applied.
+     */
     private static final long WITHOUT_LEADER_NANOS = 3 * Timing.ELECTION_NANOS;
 
     private final Cluster<Numbered<C>, Numbered<R>> cluster;
@@ -176,13 +181,14 @@ final class Inspections<C, R extends @Nullable Object> {
         Member member = Member.voter(raft.id(), raft.raftAddress());
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         long acknowledged = ledger.acknowledgedIndex();
-        // The node may be null: an initial member accepts calls before the others have confirmed its id.
+        // The node may be null: an initial member accepts API calls while it still waits for the other members to
+        // confirm its id, before its Raft node starts.
         var node = cluster.node(host);
         long applied = node == null ? 0 : node.view().applied();
         Clock clock = processes.host(host).clock();
         long leaderlessNanos = clock.nanoTime() + WITHOUT_LEADER_NANOS;
-        // A member that restarts during a remote call may have forgotten the last commits, so nothing is expected of it
-        // then.
+        // If the member restarts during the call, it may forget its latest commit index. Its snapshot then need not
+        // reach the index that it had applied.
         LongSupplier known = () -> process.hasEnded() ? 0 : applied;
         int way = random.nextInt(4);
         CompletableFuture<Long> covered = switch (way) {

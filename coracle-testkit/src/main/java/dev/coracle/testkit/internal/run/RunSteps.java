@@ -44,7 +44,7 @@ final class RunSteps {
         for (int i = 0; i < count; i++) {
             processes.host(processes.addHost()).setUsualSnapshotTime(Timing.ELECTION_NANOS / 2);
         }
-        // Either all members are listed from the start, or one founds the cluster and the others join it.
+        // Either all members are configured as initial members, or one creates the cluster and the others join it.
         int listed = random.nextInt(3) == 0 ? 1 : count;
         operator = new Operator(cluster, listed);
         for (int i = 0; i < count; i++) {

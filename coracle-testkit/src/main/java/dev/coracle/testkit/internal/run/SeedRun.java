@@ -33,10 +33,13 @@ public interface SeedRun extends AutoCloseable {
     /** Returns the sequence numbers of the faults that were injected. */
     BitSet injectedNumbers();
 
-    /** Returns how many operations the run has numbered. A {@link Plan} can select among these. */
+    /**
+     * Returns the number of client operations in this run. They are numbered from 0, so that a {@link Plan} can select
+     * some of them.
+     */
     int operations();
 
-    /** Returns the names of the API methods that were called during the faults. */
+    /** Returns the names of the API methods that were called while faults were being injected. */
     Set<String> callsDuringFaults();
 
     @Override

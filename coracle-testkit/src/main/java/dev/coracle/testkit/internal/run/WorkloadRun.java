@@ -33,7 +33,7 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The run of a seed in which {@link Clients} use the state machine of a {@link Workload}. */
+/** Runs the simulation for one seed, with {@link Clients} that use the state machine of a {@link Workload}. */
 public final class WorkloadRun<C, R extends @Nullable Object, S extends StateMachine<C, R>> implements SeedRun {
     private static final Duration MAX_RUN_TIME = Duration.ofMinutes(10);
     private static final int ACTIONS = 500;
@@ -41,8 +41,8 @@ public final class WorkloadRun<C, R extends @Nullable Object, S extends StateMac
     private static final int MAX_COMMAND_BYTES = 4_096 + Numbered.HEAD_BYTES;
 
     /**
-     * The request timeouts from which a seed chooses. The shortest expires during many faults, and the longest outlasts
-     * all.
+     * The request timeouts from which a seed chooses. The shortest is shorter than many faults, and the longest is
+     * longer than any fault.
      */
     private static final List<Duration> TIMEOUTS =
             List.of(Duration.ofMillis(300), Duration.ofSeconds(1), Duration.ofSeconds(1), Duration.ofSeconds(4));

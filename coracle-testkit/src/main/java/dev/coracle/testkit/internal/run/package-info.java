@@ -1,8 +1,8 @@
 /**
- * The course of one seed: setup, clients, faults, recovery and the final checks.
+ * Runs the simulation for one seed: setup, clients, faults, recovery and the final checks.
  *
- * <p>May use the API's values and interfaces, and the internal packages up to {@code nemesis} in the order of
- * ARCHITECTURE.md. Internal: not covered by the API's compatibility promise.
+ * <p>This package may depend on all other internal packages of the testkit. From the public API it may use only value
+ * types and interfaces. It is internal, and may change in any release.
  */
 @NullMarked
 package dev.coracle.testkit.internal.run;

@@ -1,8 +1,10 @@
 /**
- * The users of a simulated store, and the checks of what they see. Begin with {@code Users}.
+ * Simulated application threads that call a key-value store, and the checks of their results. Begin reading at
+ * {@code Users}.
  *
- * <p>May use the API's values and interfaces, and the internal packages up to {@code application} in the order of
- * ARCHITECTURE.md. Internal: not covered by the API's compatibility promise.
+ * <p>This package may depend on the testkit's other internal packages, except {@code cluster}, {@code nemesis} and
+ * {@code run}. From the public API it may use only value types and interfaces. It is internal, and may change in any
+ * release.
  */
 @NullMarked
 package dev.coracle.testkit.internal.store;

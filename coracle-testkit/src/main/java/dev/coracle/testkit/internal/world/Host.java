@@ -35,12 +35,14 @@ public final class Host {
     private int failingCheckpoints;
 
     /**
-     * The file whose last write the next power cut tears. If null, a power cut keeps a random part of the unsynced
-     * writes.
+     * If not null, the next power cut tears the last write to this file. If null, it keeps a random part of the
+     * unsynced writes.
      */
     private @Nullable Path torn;
 
-    /** The maximum delay before each turn of the agent that applies commands; 0 while the state machine is not slow. */
+    /**
+     * The maximum delay before each step of the thread that applies commands; 0 while the state machine is not slow.
+     */
     private long slowMachineNanos;
 
     private long slowSnapshotNanos;
@@ -125,8 +127,8 @@ public final class Host {
     }
 
     /**
-     * Returns the largest number of unsynced changes that can survive a power cut while {@code file} still loses data.
-     * It compares contents, because the last changes may only write zeros over zeros.
+     * Returns the largest n such that {@code file} loses data if a power cut keeps only the first n unsynced changes.
+     * It compares file contents, because the last changes may only write zeros over zeros.
      */
     private int longestIncompletePrefix(Path file) {
         int kept = disk.unsynced();
@@ -182,16 +184,14 @@ public final class Host {
     }
 
     /**
-     * Tells whether the host has power. After a cut in the middle of a step, the process runs to the end of that step
-     * but must have no more effects.
+     * Tells whether the host has power. If the power is cut in the middle of an event, the process's code still runs to
+     * the end of that event, but must have no further effects.
      */
     boolean hasPower() {
         return !powerIsOff;
     }
 
-    /**
-     * Completes a power cut that happened during the step that {@code stepped} has just taken, by crashing the host.
-     */
+    /** Called after each step of a process. If the power was cut during that step, crashes the host now. */
     void afterTurn(SimProcess stepped) {
         if (powerIsOff && stepped == process) {
             crash();
@@ -203,22 +203,25 @@ public final class Host {
         slowDiskNanos = nanos;
     }
 
-    /** Delays each turn of the agent that applies commands by up to {@code nanos}. A value of 0 ends the delays. */
+    /** Delays each step of the thread that applies commands by up to {@code nanos}. A value of 0 ends the delays. */
     public void setSlowMachine(long nanos) {
         slowMachineNanos = nanos;
     }
 
-    /** Delays each turn of the agent that writes snapshots by up to {@code nanos}. A value of 0 ends the delays. */
+    /** Delays each step of the thread that writes snapshots by up to {@code nanos}. A value of 0 ends the delays. */
     public void setSlowSnapshots(long nanos) {
         slowSnapshotNanos = nanos;
     }
 
-    /** Sets the maximum delay of the agent that writes snapshots when there is no fault. */
+    /** Sets the maximum delay before each step of the snapshot-writing thread in normal operation, without a fault. */
     public void setUsualSnapshotTime(long nanos) {
         usualSnapshotNanos = nanos;
     }
 
-    /** Returns a random delay for the next turn of the named agent, which simulates a slow disk or state machine. */
+    /**
+     * Returns a random delay before the next step of the member's thread with this name, to simulate a slow disk or
+     * state machine.
+     */
     long delayNanos(String agent) {
         long most = agent.equals("apply")
                 ? slowMachineNanos
@@ -226,7 +229,7 @@ public final class Host {
         return agent.equals("storage") ? diskDelayNanos() : most == 0 ? 0 : random.nextLong(most);
     }
 
-    /** Tells whether the named agent gets no turns at present, because the disk or the state machine hangs. */
+    /** Tells whether the member's thread with this name is blocked, because the disk or the state machine hangs. */
     boolean isStuck(String agent) {
         long now = events.nowNanos();
         return (now < diskHangsUntilNanos && agent.equals("storage"))
@@ -320,7 +323,8 @@ public final class Host {
         @Override
         public long nanoTime() {
             long passed = events.nowNanos() - sinceNanos;
-            // Apply the drift within each millisecond too. In whole steps, it would make a slow clock go backwards.
+            // Apply the drift to fractions of a millisecond too. If it were applied only once per millisecond, a slow
+            // clock would jump backwards each time.
             long withinMillisecond = passed % 1_000_000 * driftPartsPerMillion / 1_000_000;
             return baseNanos + passed + passed / 1_000_000 * driftPartsPerMillion + withinMillisecond;
         }

@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The hosts of one simulation, the processes on them, the network between them, and the simulated time. This class does
- * not know which program a process runs. Hosts are numbered from 0, except those of clients and of other clusters.
+ * not know which program a process runs. The hosts of the cluster under test are identified by an index from 0. Hosts
+ * of clients and of other clusters have no index.
  */
 public final class Processes implements AutoCloseable {
     private static final Duration FOR_EVER = Duration.ofDays(10_000);
@@ -26,7 +27,7 @@ public final class Processes implements AutoCloseable {
     private final SimulatedNetwork network;
     private final List<Host> hosts = new ArrayList<>();
 
-    /** The hosts without a number: those of clients and of other clusters. */
+    /** The hosts outside of the cluster under test: those of clients and of other clusters. */
     private final List<Host> outsiders = new ArrayList<>();
 
     private Supplier<@Nullable Violation> stepCheck = () -> null;
@@ -42,12 +43,15 @@ public final class Processes implements AutoCloseable {
         network = new SimulatedNetwork(events, random.split());
     }
 
-    /** Sets the receiver of the diary, which has one line of text for each notable event. */
+    /** Sets a callback that gets a line of text for each notable event. */
     public void setDiary(Consumer<String> newDiary) {
         diary = newDiary;
     }
 
-    /** Adds a line with the current time to the diary, if a diary is set. */
+    /**
+     * Passes a line of text, prefixed with the simulated time, to the callback set by {@link #setDiary}, if there is
+     * one.
+     */
     public void note(String text) {
         if (diary != null) {
             diary.accept(String.format("%12.6f  %s", events.nowNanos() / 1e9, text));
@@ -61,7 +65,7 @@ public final class Processes implements AutoCloseable {
         return number;
     }
 
-    /** Returns the number of numbered hosts. */
+    /** Returns the number of hosts, not counting those of clients and of other clusters. */
     public int hosts() {
         return hosts.size();
     }
@@ -123,7 +127,10 @@ public final class Processes implements AutoCloseable {
         network.cut(address(from), address(to));
     }
 
-    /** Cuts all links between a host and the other numbered hosts, in both directions. */
+    /**
+     * Cuts the links between a host and the cluster's other hosts, in both directions. Links to clients are not
+     * affected.
+     */
     public void isolate(int host) {
         for (int other = 0; other < hosts.size(); other++) {
             if (other != host) {
@@ -182,24 +189,24 @@ public final class Processes implements AutoCloseable {
         runUntil(answered, FOR_EVER);
     }
 
-    /** Returns the current addresses of all numbered hosts. */
+    /** Returns the current addresses of all hosts, except those of clients and of other clusters. */
     public List<String> addresses() {
         return hosts.stream().map(Host::address).toList();
     }
 
-    /** Starts a process for a client, on a new host without a number. */
+    /** Starts a process for a client, on a new host outside of the cluster. */
     public SimProcess bootClient() {
         return boot(addOutsider("10.2.0." + (outsiders.size() + 1) + ":7000"));
     }
 
-    /** Adds a host without a number, for a client or for a member of another cluster. */
+    /** Adds a host outside of the cluster under test, for a client or for a member of another cluster. */
     public Host addOutsider(String address) {
         Host machine = new Host(address, events, random.split());
         outsiders.add(machine);
         return machine;
     }
 
-    /** Starts a process on a host, without a check after its steps. */
+    /** Starts a process on a host, with no callback after each of its steps. */
     public SimProcess boot(Host machine) {
         return boot(machine, turned -> {});
     }
@@ -244,7 +251,10 @@ public final class Processes implements AutoCloseable {
         return true;
     }
 
-    /** Ends the faults of the network and of all numbered hosts. It starts no process. */
+    /**
+     * Repairs the network and all hosts of the cluster, and resumes their paused processes. Processes that have ended
+     * are not restarted.
+     */
     public void endFaults() {
         mend();
         network.recover();

@@ -36,12 +36,15 @@ public final class SimProcess {
     /** The maximum delay after a pause until the process reads the data that has waited in its sockets. */
     private static final long SOCKETS_NANOS = 2_000_000;
 
-    /** The maximum number of tasks that may wait for a worker. More are a violation of {@link Invariant#BOUNDED}. */
+    /**
+     * The maximum number of tasks that may be queued for one worker thread. More are a violation of
+     * {@link Invariant#BOUNDED}.
+     */
     private static final int WORKER_BOUND = 2_000;
 
     /**
-     * An idle agent other than the loop sleeps this many times longer than the loop. Only the loop must wake for ticks;
-     * the others are woken when work arrives.
+     * When idle, a node's other threads sleep this many times longer than its main Raft loop. Only that loop must wake
+     * for ticks; the others are woken when work arrives.
      */
     private static final int IDLE_FACTOR = 20;
 
@@ -70,15 +73,15 @@ public final class SimProcess {
     private boolean applying;
 
     /**
-     * Code that runs whenever the state machine pins its state. While this is not null, the applier runs on a thread of
-     * its own, so that it can {@link #hang}.
+     * Code that runs at the start of each snapshot, checkpoint or digest of the state machine. While this is not null,
+     * commands are applied on a thread of their own, so that the state machine can block in {@link #hang}.
      */
     private @Nullable Runnable pinCode;
 
     /** The thread that applies commands, while it is blocked in {@link #hang}; otherwise null. */
     private @Nullable Coroutine hanging;
 
-    /** The kinds of the remote calls that have arrived since {@link #allowHarm}. */
+    /** The type codes of the RPCs that this process has received since {@link #allowHarm} was last called. */
     private final BitSet calls = new BitSet();
 
     SimProcess(
@@ -130,12 +133,15 @@ public final class SimProcess {
         return ended;
     }
 
-    /** Tells whether the calling code runs in a turn of the agent that applies commands. */
+    /** Tells whether the calling code runs on the simulated thread that applies commands. */
     public boolean isApplying() {
         return applying;
     }
 
-    /** Allows the state machine to {@link #hang} from now on, and runs {@code atPin} whenever its state is pinned. */
+    /**
+     * Allows the state machine to block in {@link #hang} from now on. Also runs {@code atPin} at the start of each
+     * snapshot, checkpoint or digest.
+     */
     public void allowHarm(Runnable atPin) {
         pinCode = atPin;
         calls.clear();
@@ -150,7 +156,7 @@ public final class SimProcess {
     }
 
     /**
-     * Gives faults a chance to throw or hang. The state machine calls this at the beginning of a snapshot, checkpoint
+     * Throws or hangs if an injected fault says so. The state machine calls this at the start of a snapshot, checkpoint
      * or digest.
      */
     public void beforePin() {
@@ -179,7 +185,7 @@ public final class SimProcess {
         }
     }
 
-    /** Runs code that may block on a new simulated thread of this process. */
+    /** Starts a new simulated thread in this process to run {@code code}, which may block. */
     public void start(Runnable code) {
         after(0, () -> coroutines.add(new Coroutine(code, wake -> after(0, wake))));
     }
@@ -196,7 +202,7 @@ public final class SimProcess {
 
     /** Ends this process and all its threads at once, as a kill or a power cut does. */
     void end() {
-        // First, so that a call that hangs sends no reply when it returns.
+        // Set this flag before unblocking a hung call, so that the call sends no reply when it returns.
         ended = true;
         endHarm();
         agents.clear();
@@ -242,8 +248,8 @@ public final class SimProcess {
     }
 
     /**
-     * Schedules a delivery from the network to this process. After a pause, other actions may run before the waiting
-     * deliveries, as other threads may run before those that read sockets.
+     * Schedules a delivery from the network to this process. After a pause, other actions may run before the queued
+     * deliveries. In a real process, too, the threads that read sockets need not be the first to wake.
      */
     void arrives(long delayNanos, Runnable action) {
         events.after(delayNanos, () -> hear(action));
@@ -286,7 +292,10 @@ public final class SimProcess {
         return random.nextLong(THREAD_NANOS);
     }
 
-    /** Schedules the turns of one agent: soon after it is woken, and periodically while it is idle. */
+    /**
+     * Simulates the thread of one {@link Agent}. It calls {@code doWork} soon after the agent is woken, and
+     * periodically while it is idle.
+     */
     private final class AgentTurns {
         private final Agent agent;
         private final Clock clock;
@@ -320,7 +329,7 @@ public final class SimProcess {
             plan++;
             long scheduled = plan;
             events.after(delay, () -> {
-                // Skip this turn if an earlier one has been scheduled in its place.
+                // Skip this step if it has since been rescheduled for an earlier time.
                 if (scheduled == plan) {
                     run(turn);
                 }
@@ -423,8 +432,8 @@ public final class SimProcess {
             try {
                 await(future);
             } catch (InterruptedException e) {
-                // Keep waiting in simulated time. After a return, the caller's real wait would block the whole
-                // simulation.
+                // Keep waiting in simulated time despite the interrupt. If this method returned now, the caller would
+                // really block on the future, and that would stop the whole simulation.
                 beforeWait(future);
                 Thread.currentThread().interrupt();
             }

@@ -37,10 +37,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The network between simulated hosts. Raft messages travel encoded, one frame for each flush, after the same handshake
- * as in production. Frames are lost, delayed, duplicated, reordered, replayed or damaged as the {@link Conditions} say,
- * and links can be cut in one direction. Snapshots travel in chunks from one snapshot store to the other, and remote
- * calls as a request and a reply.
+ * The network between simulated hosts. Members perform the same handshake as in production, and then exchange frames,
+ * each a batch of encoded Raft messages. Frames are lost, delayed, duplicated, reordered, replayed or damaged as the
+ * {@link Conditions} say, and links can be cut in one direction. Snapshots travel in chunks from one snapshot store to
+ * the other, and remote calls as a request and a reply.
  */
 public final class SimulatedNetwork {
     /** The faults that affect all links. The {@code int} fields are probabilities in thousandths. */
@@ -155,8 +155,8 @@ public final class SimulatedNetwork {
     }
 
     /**
-     * Tells whether another node has opened a stream to the latest member at an address, and has named that member's id
-     * as the receiver.
+     * Tells whether another node has tried to open a stream to the member that last listened at an address, and
+     * addressed it by that member's id.
      */
     public boolean wasCalledByPeer(String address) {
         Endpoint endpoint = endpoints.get(address);
@@ -248,7 +248,10 @@ public final class SimulatedNetwork {
         return endpoint == null ? 0 : endpoint.binding.incarnation();
     }
 
-    /** Returns the handler of raftify's service at an address, or null if no member listens there. */
+    /**
+     * Returns the handler of the RPC service that is compatible with the Raft library raftify, or null if no member
+     * listens at the address.
+     */
     @Nullable
     public RaftServiceHandler service(String address) {
         Endpoint endpoint = listening(address);
@@ -281,8 +284,8 @@ public final class SimulatedNetwork {
     }
 
     Network bind(SimProcess process, World.Binding binding) {
-        // Drop the open calls of processes that have ended. They are never answered, and would keep those nodes in
-        // memory.
+        // Forget the pending calls of processes that have ended. They are never answered, and would keep those
+        // processes in memory.
         openCalls.removeIf(call -> call.caller.hasEnded());
         if (binding.dialect() != Dialect.NATIVE) {
             throw new IllegalArgumentException(
@@ -479,7 +482,7 @@ public final class SimulatedNetwork {
         private final List<Transfer> incoming = new ArrayList<>();
         private final Map<Long, RefusalCode> refusedBy = new HashMap<>();
 
-        /** By peer id, whether the member's listener was last told that this peer is connected. */
+        /** For each peer id, the connection state that was last reported to the member: true for connected. */
         private final Map<Long, Boolean> connected = new HashMap<>();
 
         private @Nullable Inbound inbound;
@@ -543,8 +546,8 @@ public final class SimulatedNetwork {
         }
 
         /**
-         * Shakes hands with a peer now and periodically. A real member also opens its streams before it has anything to
-         * send, and reopens them when they break, so its peers learn of it.
+         * Performs a handshake with a peer now, and again periodically. This imitates a real member, which connects
+         * even when it has nothing to send, so that its peers learn that it exists.
          */
         private void openStream(long id, String address) {
             if (closed || !address.equals(peers.get(id))) {
@@ -597,7 +600,8 @@ public final class SimulatedNetwork {
             }
             events.after(delay(), () -> {
                 Endpoint target = listening(address);
-                // Notes share the stream of the Raft messages, so they also need a handshake that the peer accepts.
+                // A note (a small non-Raft message) travels on the same stream as Raft messages, so the peer must
+                // accept the handshake first.
                 if (target != null && !isCut(process.host().address(), address) && shakeHands(target, to)) {
                     target.process.arrives(0, () -> {
                         Inbound in = target.inbound;
@@ -716,8 +720,8 @@ public final class SimulatedNetwork {
                     binding.incarnation(),
                     to,
                     advertised,
-                    // A frame from an ended process travels on a stream that was already admitted, so its starts are
-                    // not checked again.
+                    // The handshake lists the sender's recent starts, so that the peer can detect a copied directory.
+                    // Omit them if the sender has ended: its frame travels on a stream that was accepted earlier.
                     process.hasEnded() ? List.of() : starts,
                     binding.admission().clusterName(),
                     binding.admission().clusterKind());
@@ -773,8 +777,8 @@ public final class SimulatedNetwork {
             }
             int taken = in.offer(0, messages);
             if (taken < messages.size() && offers < MAX_OFFERS) {
-                // The node's inbox is full. Offer the remaining messages again later, as a stream with back-pressure
-                // does.
+                // The receiver did not take all messages, because its queue is full. Retry the rest later, to simulate
+                // back-pressure.
                 List<Message> rest = List.copyOf(messages.subList(taken, messages.size()));
                 process.after(RETRY_NANOS, () -> offer(rest, offers + 1));
             }
@@ -782,7 +786,7 @@ public final class SimulatedNetwork {
 
         private void lose(long to) {
             lostFrames++;
-            // The sender learns of only some losses, as when a real stream breaks.
+            // Report only some lost frames to the sender. A real sender does not notice every loss either.
             if (random.nextInt(3) == 0) {
                 unreachable(to);
             }
@@ -871,8 +875,9 @@ public final class SimulatedNetwork {
         }
 
         /**
-         * The transfer of a snapshot from this member to a peer. As in the gRPC transport, a transfer from a later term
-         * aborts it. As in older versions of Coracle, it continues when its sender stops leading.
+         * The transfer of a snapshot from this member to a peer. It is aborted if the peer starts to receive a snapshot
+         * from a later term, as in the gRPC transport. It continues if the sender loses leadership, as in older
+         * versions of Coracle.
          */
         private final class Transfer {
             private final Message.InstallSnapshot install;

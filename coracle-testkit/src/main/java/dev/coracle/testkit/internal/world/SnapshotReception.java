@@ -22,17 +22,17 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Controls how a host receives snapshots: how slowly, and with how much free disk space. Limited space means two copies
- * of the state, which is what the guide asks for. The limit applies only while the first chunk of a snapshot is
- * written, which is when a member checks its space. A permanent limit is not possible, because a simulated log reserves
- * more space than any simulated state takes.
+ * Controls how slowly a host receives snapshots, and with how much free disk space. The space can be limited to twice
+ * the size of the state, which is the documented minimum. That limit applies only while a snapshot's first chunk is
+ * written, because a member checks its free space then. It cannot apply all the time, because the log reserves more
+ * space than any simulated state takes.
  */
 public final class SnapshotReception {
     private static final Path STATE = MemberFiles.DIRECTORY.resolve("state");
 
     /**
-     * Extra space for the small files that a checkpoint does not share with the state machine. It is less than one
-     * table.
+     * Disk space allowed beyond twice the state's size, for a checkpoint's small metadata files. It is too little for
+     * another data file.
      */
     private static final int SLACK_BYTES = 400;
 
@@ -41,7 +41,10 @@ public final class SnapshotReception {
 
     private final EventQueue events;
 
-    /** Is told when the limited disk space turns out to be too small; null while the space is not limited. */
+    /**
+     * Called if a member cannot receive a snapshot within the disk space set by {@link #limitRoom}; null if that method
+     * was not called.
+     */
     private @Nullable Consumer<String> onTooSmall;
 
     /** The random source for the delays of a transfer; null while transfers are not delayed. */
@@ -51,7 +54,8 @@ public final class SnapshotReception {
     private @Nullable Runnable killAtNextStored;
 
     /**
-     * The snapshot file that the last process stored just before it was killed, and did not record in its log; or null.
+     * A snapshot file that the host's last process had stored, but not yet recorded in its log, when it was killed.
+     * Null if there is none.
      */
     private @Nullable Path unrecorded;
 
@@ -62,14 +66,14 @@ public final class SnapshotReception {
     }
 
     /**
-     * Limits the disk space for receiving snapshots for the rest of the run. {@code listener} is told if it is too
-     * small.
+     * For the rest of the run, limits the disk space for receiving a snapshot to twice the size of the state.
+     * {@code listener} is called if that is not enough.
      */
     public void limitRoom(Consumer<String> listener) {
         onTooSmall = listener;
     }
 
-    /** Delays each step of a transfer by up to an election timeout. Null ends the delays. */
+    /** Delays the chunks of incoming snapshots at random, each by up to an election timeout. Null ends the delays. */
     public void setDelays(@Nullable SplittableRandom random) {
         delayRandom = random;
     }
@@ -86,7 +90,10 @@ public final class SnapshotReception {
         killAtNextStored = kill;
     }
 
-    /** Ends the delays and cancels the planned actions. The limit on disk space stays, because it is not a fault. */
+    /**
+     * Stops delaying snapshot transfers, and cancels the actions planned for the next transfer. The disk space set by
+     * {@link #limitRoom} stays limited, because a member must work within it.
+     */
     public void recover() {
         delayRandom = null;
         killAtNextStored = null;
@@ -104,7 +111,8 @@ public final class SnapshotReception {
     }
 
     /**
-     * Commits a received snapshot. Returns false if the process is to be killed before its node learns of the snapshot.
+     * Stores a fully received snapshot. Returns false if a fault is about to kill the process, in which case the Raft
+     * node must not be told of the snapshot.
      */
     boolean commit(SimDisk disk, SnapshotStore.Sink sink, EntryId id) throws IOException, StorageException {
         String name = String.format(Locale.ROOT, "%016x-%016x.snap", id.term(), id.index());
@@ -124,7 +132,8 @@ public final class SnapshotReception {
     }
 
     /**
-     * Checks that a node which has just started has deleted a snapshot that was stored but never recorded in its log.
+     * Called when a node has started. If its previous process stored a snapshot but was killed before recording it in
+     * the log, checks that the file has been deleted.
      */
     void onNodeStarted(SimDisk disk) {
         Path file = unrecorded;
@@ -138,14 +147,14 @@ public final class SnapshotReception {
         }
     }
 
-    /** Returns the extra delay of the next step of a transfer. */
+    /** Returns the extra delay before the next chunk of an incoming snapshot. */
     long delayNanos() {
         return delayRandom == null || delayRandom.nextBoolean() ? 0 : delayRandom.nextLong(Timing.ELECTION_NANOS);
     }
 
     /**
-     * Writes the first chunk of a snapshot whose total size is {@code sizeBytes}, with the limit on disk space in
-     * force.
+     * Writes the first chunk of an incoming snapshot of {@code sizeBytes} bytes. If {@link #limitRoom} was called, the
+     * disk has room for only two copies of the state during this write.
      */
     void writeFirst(SimDisk disk, OutputStream sink, byte[] piece, long sizeBytes) throws IOException {
         if (onTooSmall == null) {

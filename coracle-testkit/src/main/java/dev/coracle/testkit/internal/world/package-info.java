@@ -1,8 +1,8 @@
 /**
  * Simulated hosts, their processes and the network between them. Nothing here knows the members of a cluster.
  *
- * <p>May use the API's values and interfaces, and the internal packages up to {@code base} in the order of
- * ARCHITECTURE.md. Internal: not covered by the API's compatibility promise.
+ * <p>Of the testkit's internal packages, this one may depend only on {@code base}. From the public API it may use only
+ * value types and interfaces. It is internal, and may change in any release.
  */
 @NullMarked
 package dev.coracle.testkit.internal.world;
