@@ -138,8 +138,8 @@ public enum Fault {
     /** A command throws in the state machine of every member, and the operator restarts the members to skip it. */
     THROWING_COMMAND,
     /**
-     * Members are upgraded one by one while clients send new commands. One member is rolled back, or an older one
-     * joins.
+     * Members are upgraded one by one while clients send commands that need the new version. Then one member is rolled
+     * back, or a member with the old version joins.
      */
     MIXED_VERSIONS,
     /** A firewall resets the connections of some or all hosts to a running leader, and refuses new connections. */

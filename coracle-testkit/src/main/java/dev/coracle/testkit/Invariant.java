@@ -32,7 +32,7 @@ public enum Invariant {
      * After n commands every member writes the same snapshot, whether it applied the commands or received a snapshot.
      */
     SNAPSHOTS_ALIKE,
-    /** Queues, pending requests and outstanding writes stay below fixed limits. */
+    /** A member's queues, pending requests and outstanding disk writes do not grow without bound. */
     BOUNDED,
     /** No member keeps working for ever without letting simulated time pass. */
     TIME_PASSES,

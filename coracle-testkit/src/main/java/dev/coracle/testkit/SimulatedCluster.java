@@ -158,7 +158,7 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
         return processes.isUp(host);
     }
 
-    /** Tells whether the member on a host has begun to start and has not finished yet. */
+    /** Tells whether the member on a host is still starting up. */
     public boolean isStarting(int host) {
         return cluster.isStarting(host);
     }

@@ -59,8 +59,8 @@ public final class AppendOnlyList<V> implements Model<List<V>, AppendOnlyList.In
     }
 
     /**
-     * Accepts only states that agree with the longest list that any read returned. Lists only grow, so that read fixes
-     * the order of the appends.
+     * Prunes the linearizability search. Lists only grow, so a state is possible only if it is a prefix or an extension
+     * of the longest list in {@code outputs}.
      */
     @Override
     public Predicate<List<V>> viable(List<@Nullable List<V>> outputs) {

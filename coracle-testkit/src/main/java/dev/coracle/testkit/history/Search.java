@@ -41,7 +41,10 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     enum Ending {
         ORDERED,
         IMPOSSIBLE,
-        /** The search reached its limit before it found an order or proved that there is none. */
+        /**
+         * The search examined its maximum number of nodes without finding a linearization or proving that there is
+         * none.
+         */
         LIMITED
     }
 
@@ -502,7 +505,7 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     }
 
     /**
-     * Returns all model states that the search visited until it had linearized the answered operations up to index
+     * Returns every model state that the search saw up to and including the step that linearized operation number
      * {@code rank}. The set is complete only if the search was exhaustive, or failed at a later operation.
      */
     Set<S> statesUntil(int rank) {

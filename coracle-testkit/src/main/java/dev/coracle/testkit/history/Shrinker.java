@@ -96,9 +96,9 @@ final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> 
     }
 
     /**
-     * Tries to drop the beginning of the history, keeping as little as possible. The remainder must be non-linearizable
-     * from each of its possible starting states. The first attempt uses the states that the failed search had visited
-     * at the cut. The second uses all states that the history allows at the cut.
+     * Shrinks the non-linearizable history by dropping as many of its first operations as possible. The rest must have
+     * no linearization from any state that the dropped operations can lead to. For those states, this first tries the
+     * ones that the original search visited, and then computes them exhaustively.
      */
     private void beginLater() {
         Search<S, I, O> all = proof;

@@ -6,6 +6,9 @@ public enum Verdict {
     LINEARIZABLE,
     /** No order of the operations explains all outputs. */
     NOT_LINEARIZABLE,
-    /** The search reached its limit, so it is not known whether the history is linearizable. */
+    /**
+     * The checker gave up after its maximum number of search states, so it is not known whether the history is
+     * linearizable.
+     */
     GAVE_UP
 }

@@ -27,7 +27,8 @@
  * The furthest that any gets: from null, write a -> ok, then not read -> null, since the answer there is a.
  * }</pre>
  *
- * <p>{@link dev.coracle.testkit.history.HistoryPicture} draws the wrong part and concurrent operations as HTML.
+ * <p>{@link dev.coracle.testkit.history.HistoryPicture} draws the offending operations and those concurrent with them
+ * as HTML.
  *
  * <p>The checker uses no clock, thread or randomness, so the same history gets the same result in any JVM.
  */

@@ -44,8 +44,8 @@ final class RegisterModel implements Model<String, Object, String> {
     }
 
     /**
-     * Rejects the states of a list that disagree with the longest list that any operation returned. Lists only grow, so
-     * such states cannot occur.
+     * Prunes the linearizability search for keys that hold append-only lists. A state is possible only if it is a
+     * prefix or an extension of the longest list in {@code outputs}.
      */
     @Override
     public Predicate<String> viable(List<String> outputs) {

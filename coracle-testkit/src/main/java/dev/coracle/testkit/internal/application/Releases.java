@@ -44,8 +44,9 @@ public final class Releases {
     private int firstWithLevel = Integer.MAX_VALUE;
 
     /**
-     * By request and log index, the minimum Coracle feature level that the cluster had there, as seen by the first
-     * member to apply the entry. All members must see the same.
+     * With each command, {@code apply} is told the Coracle feature level that the cluster requires at that log index.
+     * This map keeps the level that the first member saw for each request and index, to check that all others see the
+     * same.
      */
     private final Map<Place, Integer> requiredLevels = new HashMap<>();
 
@@ -59,8 +60,8 @@ public final class Releases {
     }
 
     /**
-     * Releases a new application version. If no command of the previous release has been applied yet, that release
-     * remains the newest.
+     * Makes a new application version available. If no command has used the newest version yet, that version is reused
+     * instead.
      *
      * @param withLevel whether its commands, and those of later versions, also need the Coracle feature level
      *     {@link #LEVEL}

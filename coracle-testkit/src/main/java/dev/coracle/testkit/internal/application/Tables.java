@@ -22,7 +22,7 @@ public final class Tables {
 
     private static final int BLOCK_BYTES = 512;
 
-    /** Thrown when the content of a file differs from what the engine wrote. */
+    /** Thrown when a file of this simulated storage engine no longer has the content that was written to it. */
     static final class DamagedException extends IOException {
         private static final long serialVersionUID = 1L;
 
@@ -73,8 +73,8 @@ public final class Tables {
     }
 
     /**
-     * Writes the state as a new table, and sometimes deletes the older tables. The new table takes the lowest free
-     * name, so that different tables often have the same name and size.
+     * Writes the state to a new table file, and sometimes deletes the older ones. File names are reused on purpose, so
+     * that files with different contents often have the same name and size.
      */
     void flush(byte[] state, boolean mayCompact) throws IOException {
         int number = 1;

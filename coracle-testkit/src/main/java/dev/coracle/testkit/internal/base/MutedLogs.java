@@ -10,8 +10,8 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.Marker;
 
 /**
- * Suppresses the log output of simulated members, whose failures are intended. Other threads and the application's own
- * loggers are not affected. SLF4J has no API for this, so it works only if Logback is the provider.
+ * Suppresses the log output of simulated members, which is full of expected errors. Other threads and the application's
+ * own loggers are not affected. SLF4J has no API for this, so it works only if Logback is the provider.
  */
 public final class MutedLogs {
     private static final boolean HAS_LOGBACK =

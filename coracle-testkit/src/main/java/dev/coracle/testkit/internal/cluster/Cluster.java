@@ -350,7 +350,7 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
         }
     }
 
-    /** Tells whether the member on a host has begun to start and has not finished yet. */
+    /** Tells whether the member on a host is still starting up. */
     public boolean isStarting(int host) {
         return state(host).starting && processes.isUp(host);
     }
@@ -361,7 +361,7 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
         return processes.isUp(host) ? state(host).raft : null;
     }
 
-    /** Returns a name for the member on a host that changes with each restart. */
+    /** Returns a name for the member on a host. The name changes each time that the member restarts. */
     public String runName(int host) {
         return host + " in its run " + state(host).starts;
     }

@@ -28,12 +28,12 @@ public final class StoreCluster {
     private final Store.Builder stores;
     private final Duration leaseTtl;
 
-    /** The store of the last member that has started on each host. */
+    /** For each host, the {@link Store} object of the member that last started there. */
     private final Map<Integer, Store> members = new HashMap<>();
 
     private BiConsumer<SimProcess, Store> afterStart = (process, store) -> {};
 
-    /** Creates a store in which no member runs yet. */
+    /** Creates a cluster in which no member runs yet. */
     public StoreCluster(
             Processes processes,
             Duration leaseTtl,
@@ -83,7 +83,10 @@ public final class StoreCluster {
         return Objects.requireNonNull(members.get(host));
     }
 
-    /** A second store on the member of a host, with a lease of its own. Closing it would close the member. */
+    /**
+     * Opens a second {@link Store} object that uses the member on a host, but has its own lease. Do not close it,
+     * because that would close the member.
+     */
     public Store openBeside(int host, Duration ttl, Duration requestTimeout) {
         return new DefaultStore(
                 ((DefaultStore) member(host)).cluster(), processes.process(host).world(), ttl, requestTimeout);

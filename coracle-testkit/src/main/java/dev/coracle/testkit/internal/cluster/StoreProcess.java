@@ -7,7 +7,7 @@ import dev.coracle.testkit.internal.world.SimProcess;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
-/** Implements {@link UserProcess} for a simulated process that runs a member of a store or is connected to one. */
+/** A simulated process that has opened a store. It either runs a member itself or is a remote client of the members. */
 public final class StoreProcess implements UserProcess {
     private final SimProcess process;
     private final Store store;
@@ -25,7 +25,10 @@ public final class StoreProcess implements UserProcess {
         return process;
     }
 
-    /** Tells whether the cluster has answered this process. From then on, the process talks to no other cluster. */
+    /**
+     * Tells whether the cluster has answered this process. The first answer tells a client its cluster's id, and from
+     * then on it refuses other clusters.
+     */
     boolean wasAnswered() {
         return answered;
     }
@@ -77,7 +80,7 @@ public final class StoreProcess implements UserProcess {
 
     @Override
     public void expectEnd(String call, Duration limit, CompletableFuture<?> outcome) {
-        // Add a tenth: the clock of a connected process may be slower than CallTracker allows for.
+        // Add a tenth to the time limit, because a client process's clock may run slower than CallTracker allows for.
         calls.watch(process, call, Duration.ofNanos(limit.toNanos() / 10 * 11), outcome);
     }
 

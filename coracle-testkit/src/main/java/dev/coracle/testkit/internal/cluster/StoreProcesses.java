@@ -15,12 +15,13 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * The processes that use a simulated store: its members, and some connected processes, which are replaced when they
- * end.
+ * The processes that use a simulated store: its members, and some remote clients. A client process that ends is
+ * replaced by a new one.
  */
 public final class StoreProcesses {
     /**
-     * How long closing a store may take: two seconds for the cluster's confirmation, and two more to close a member.
+     * How long closing a store may take: two seconds to wait for the cluster's answer, and two more to close the
+     * process's member.
      */
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(4);
 
@@ -31,7 +32,7 @@ public final class StoreProcesses {
     private final Consumer<UserProcess> onStart;
     private final List<StoreProcess> all = new ArrayList<>();
 
-    /** The addresses that each connected process was given. */
+    /** For each remote client process, the member addresses that it was given at its start. */
     private final Map<StoreProcess, List<String>> connected = new LinkedHashMap<>();
 
     public StoreProcesses(StoreCluster stores, int connections, Consumer<UserProcess> onStart) {
@@ -67,8 +68,8 @@ public final class StoreProcesses {
     }
 
     /**
-     * Kills the connected processes that know the address of none of these members, and starts new processes for all
-     * that have ended.
+     * Kills each client process that knows none of these members' addresses. Then starts a new client process for each
+     * one that has ended.
      */
     public void replaceConnected(List<Member> members) {
         List<String> addresses = members.stream().map(Member::address).toList();
@@ -85,14 +86,14 @@ public final class StoreProcesses {
     }
 
     /**
-     * Kills the connected processes that the cluster has never answered. They could not tell their cluster from another
-     * one that takes over an address.
+     * Kills the client processes that have never had an answer. They do not know their cluster's id yet, so they would
+     * accept another cluster that takes over an address.
      */
     public void killUnanswered() {
         connected().stream().filter(process -> !process.wasAnswered()).forEach(this::kill);
     }
 
-    /** Kills a connected process. */
+    /** Kills a remote client process. */
     public void kill(StoreProcess victim) {
         victim.process().host().kill();
     }

@@ -16,13 +16,13 @@ import java.util.SplittableRandom;
 import java.util.stream.Stream;
 
 /**
- * Injects the faults that test a store's leases, and therefore last about as long as a lease's TTL. Most of them hit
- * the processes that are connected to the store.
+ * Injects faults that test a store's leases. Each lasts about as long as a lease's TTL. Most of them hit the remote
+ * client processes, which hold locks through these leases.
  */
 public final class HolderFaults {
     /**
-     * The drift of the slowest clock of a holder. A member's clock may be fast by a tenth, so the two rates then differ
-     * by just under the third that leases tolerate.
+     * The slowest that a lock holder's clock may run. A member's clock may be 10% fast, so the two rates then differ by
+     * just under a third, which is the most that leases tolerate.
      */
     private static final int SLOWEST_PARTS_PER_MILLION = -170_000;
 
@@ -75,7 +75,8 @@ public final class HolderFaults {
             hangLeadersMachine(random);
             return;
         }
-        // The Nemesis injects all other faults into the members, so only CLOSE may hit a member here.
+        // CLOSE may hit any process. The other faults hit only remote clients here, because the class Nemesis injects
+        // them into members.
         List<StoreProcess> victims = fault == Fault.CLOSE ? storeProcesses.running() : storeProcesses.connected();
         if (victims.isEmpty()) {
             return;
@@ -87,8 +88,8 @@ public final class HolderFaults {
     }
 
     /**
-     * Hangs the leader's state machine for longer than a TTL. The leader commits renewals but does not apply them, so
-     * their leases look expired to it.
+     * Hangs the leader's state machine for longer than a lease TTL. The leader then commits lease renewals without
+     * applying them, so the leases look expired to it.
      */
     private void hangLeadersMachine(SplittableRandom random) {
         int leader = cluster.leader();
@@ -109,8 +110,8 @@ public final class HolderFaults {
                 if (random.nextInt(3) == 0) {
                     victim.process().pause(random.nextLong(2 * ttlNanos));
                 } else {
-                    // The worst case for a lease: the holder wakes up with an old answer and a slow clock, and gets no
-                    // newer answer.
+                    // The worst case for a lease: the lock holder wakes up to an old renewal reply, has a slow clock,
+                    // and is cut off from newer replies.
                     victim.process().pause(random.nextLong(ttlNanos / 5, ttlNanos / 2));
                     host.setDrift(SLOWEST_PARTS_PER_MILLION);
                     inject(Fault.ISOLATE, victim, random);

@@ -21,11 +21,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 /**
- * Checks {@link Invariant#LOCKS_FOLLOW_THE_LEADER} in a healthy cluster, whose leader it takes away for good. Its stores have
- * long TTLs and timeouts, so that no step can make up for a dead leader by running out of time.
+ * Permanently disables the leader of a healthy cluster, and checks that locks soon work again
+ * ({@link Invariant#LOCKS_FOLLOW_THE_LEADER}). Lease TTLs and request timeouts are long here, so that a client cannot
+ * pass the check just by timing out and retrying.
  */
 final class FailoverTrial {
-    /** How much longer than plain writes the locks may take: a client's first try, and some commits. */
+    /**
+     * After a failover, how much longer lock operations may take than plain writes. It allows for one failed attempt of
+     * a client, and a few commits.
+     */
     private static final Duration SLACK = Duration.ofSeconds(3);
 
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
@@ -44,7 +48,7 @@ final class FailoverTrial {
     private final SplittableRandom random;
     private final Duration ttl;
 
-    /** What has begun and not ended. */
+    /** Descriptions of the client tasks that have started and not yet finished. */
     private final List<String> pending = new ArrayList<>();
 
     FailoverTrial(StoreCluster stores, Operator operator, SplittableRandom random) {
@@ -55,7 +59,10 @@ final class FailoverTrial {
         ttl = TTLS.get(random.nextInt(TTLS.size()));
     }
 
-    /** Does nothing unless the cluster can do without its leader, and one of the faults can take that away. */
+    /**
+     * Runs the check. Does nothing if the cluster has no majority without its leader, or if none of the {@code allowed}
+     * faults can disable the leader.
+     */
     void run(Set<Fault> allowed) {
         List<Fault> faults = Stream.of(Fault.PAUSE, Fault.ISOLATE, Fault.KILL)
                 .filter(allowed::contains)
@@ -93,7 +100,10 @@ final class FailoverTrial {
         await(Invariant.LOCKS_FOLLOW_THE_LEADER, "", SLACK);
     }
 
-    /** Lets all find the leader, and each holder take a lock for which the other one waits. */
+    /**
+     * Lets all clients find the leader. Then makes each of the two {@code holders} take one lock and wait for the
+     * other's lock.
+     */
     private void prepare(List<User> all, List<User> holders, CompletableFuture<Boolean> failed) {
         all.forEach(user -> start(user, "prepares", store -> store.setLimits(StoreLimits.DEFAULTS)));
         await(Invariant.RECOVERY, "prepares", Timing.RECOVERY_LIMIT);
@@ -153,7 +163,10 @@ final class FailoverTrial {
         });
     }
 
-    /** Lets time pass until all work of a sort has ended. */
+    /**
+     * Lets time pass until all client tasks whose description ends with {@code sort} have finished. Fails if that takes
+     * longer than {@code limit}.
+     */
     private void await(Invariant invariant, String sort, Duration limit) {
         boolean ended = processes.runUntil(() -> pending.stream().noneMatch(text -> text.endsWith(sort)), limit);
         RunSteps.require(

@@ -40,15 +40,15 @@ import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
 /**
- * The run of a seed in which {@link Users} use a store. After the faults, all keys that dead holders or abandoned calls
- * left behind must disappear. In some runs, the cluster is then replaced once or twice by an older state while the
- * users go on. The run ends with a {@link FailoverTrial}.
+ * Runs the simulation of a store for one seed, with application threads ({@link Users}) that call it under faults.
+ * Afterwards, all lock keys left by dead processes or abandoned calls must disappear. In some runs the cluster is then
+ * restored to an older state once or twice, while the threads go on. The run ends with a {@link FailoverTrial}.
  */
 public final class StoreRun implements SeedRun {
     /**
-     * How far a new cluster's wall clock must be ahead of the old cluster's beginning for clients to see it as newer. A
-     * term begins at the time in milliseconds, and each election adds one, so the margin covers the old cluster's
-     * elections.
+     * Clients accept a restored cluster only if its term is higher than the old cluster's. A cluster's first term is
+     * its start time in milliseconds, and each election adds one. So the restored cluster must start at least this much
+     * later by the wall clock.
      */
     private static final long CALENDAR_MARGIN_MILLIS = 1_000;
 
@@ -61,7 +61,9 @@ public final class StoreRun implements SeedRun {
     private static final List<Duration> TTLS =
             List.of(Duration.ofMillis(250), Duration.ofMillis(400), Duration.ofMillis(800));
 
-    /** The extra time that the leader may need to end an expired lease: one tick of its timer, and one commit. */
+    /**
+     * The extra time that the leader may need to revoke an expired lease: one tick of its expiry timer, and one commit.
+     */
     private static final Duration EXPIRY_SLACK = Duration.ofMillis(300);
 
     /** The faults that do not apply to a store, because its members run no application code. */
@@ -86,8 +88,8 @@ public final class StoreRun implements SeedRun {
     private int operations;
 
     /**
-     * The latest wall-clock time at which a cluster of this run was founded or restored, by the clock of its first
-     * host.
+     * The highest wall-clock time at which any cluster of this run was created or restored. Each time is read on that
+     * cluster's first host.
      */
     private long beginningMillis;
 
@@ -100,7 +102,7 @@ public final class StoreRun implements SeedRun {
         int snapshotEntries = 30 + random.nextInt(200);
         int heartbeatTicks = 2 + random.nextInt(2);
         int catchUpEntries = random.nextInt(50);
-        // In a quarter of the runs, clocks jump and users delete the keys of each other's holds.
+        // In a quarter of the runs, clocks jump and clients delete each other's lock keys.
         boolean breaksLeases = random.nextInt(4) == 0;
         processes = new Processes(random.nextLong());
         stores = new StoreCluster(
@@ -189,15 +191,15 @@ public final class StoreRun implements SeedRun {
     }
 
     /**
-     * Stops the users and kills one more holder. Then checks that the cluster recovers, and that no key or call is left
-     * over.
+     * Stops the application threads and kills one client process. Then checks that the cluster recovers, that all calls
+     * end, and that abandoned and expiring keys disappear.
      */
     private void settle() {
         users.finish();
         steps.recover(processes.time().plus(Timing.RECOVERY_LIMIT).toNanos());
         if (nemesis.done().containsKey(Fault.EMPTY_DISK)) {
-            // An initial member that restarts with an empty disk and a changed list of members forms another cluster.
-            // Processes that ours has never answered may be bound to that one.
+            // An initial member that restarts with an empty disk and a changed list of members forms a second cluster.
+            // A client that the original cluster has never answered may have attached itself to the second one.
             storeProcesses.killUnanswered();
         }
         storeProcesses.connected().stream().limit(1).forEach(storeProcesses::kill);
@@ -212,8 +214,9 @@ public final class StoreRun implements SeedRun {
     }
 
     /**
-     * Checks that the keys of dead holders are gone within two TTLs: one for the lease, and one that a new leader
-     * waits. The time starts again if the leader changed or the cluster was not healthy.
+     * Checks that the lock keys of dead processes disappear within two TTLs: one for the lease to run out, and one that
+     * a new leader waits before it expires leases. The wait starts again if the leader changed or the cluster was not
+     * healthy.
      */
     private void requireDeadHoldersGone() {
         Duration limit = ttl.multipliedBy(2).plus(EXPIRY_SLACK);
@@ -263,8 +266,8 @@ public final class StoreRun implements SeedRun {
     }
 
     /**
-     * Replaces the cluster by an older state, which loses the last writes. The old holders keep running beside those of
-     * the new cluster.
+     * Restores the cluster to an older state, which loses the last writes. Client processes that hold locks from the
+     * old cluster keep running.
      */
     private void loseCluster() {
         int first = new FinalScenarios(cluster, operator, random.split()).replaceByOlderState(() -> {
@@ -280,7 +283,8 @@ public final class StoreRun implements SeedRun {
                 "the new store does not start");
         processes.run(ttl);
         if (calendarMillis < beginningMillis + CALENDAR_MARGIN_MILLIS) {
-            // The new cluster looks older than the one that the connected processes know, so they would refuse it.
+            // The restored cluster's term may be lower than the old cluster's, so the existing client processes would
+            // refuse it.
             storeProcesses.connected().forEach(storeProcesses::kill);
         }
         beginningMillis = Math.max(beginningMillis, calendarMillis);

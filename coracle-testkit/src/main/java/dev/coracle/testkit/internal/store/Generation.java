@@ -5,18 +5,18 @@ import dev.coracle.testkit.history.Counter;
 import dev.coracle.testkit.history.History;
 
 /**
- * The lifetime of one cluster, until it is replaced by an older state. A replacement loses writes, so each generation
- * uses its own map and counter. All generations use the same locks.
+ * The period from the start of a cluster until it is replaced by a cluster restored from an older state. A restore
+ * loses writes, so each such period uses its own map and counter. All periods use the same locks.
  */
 final class Generation {
     final History<Counter.Input, Long> counterHistory = new History<>();
 
-    /** The name of this generation's map and of its counter. */
+    /** The name of the map and of the counter that clients use until the cluster is next restored to an older state. */
     final String name;
 
     /**
-     * Whether this generation's cluster was replaced. A call that began in this generation may then be answered by the
-     * next cluster.
+     * Whether the cluster has since been replaced by a restored one. A call that began earlier may then be answered by
+     * the restored cluster.
      */
     boolean isOver;
 

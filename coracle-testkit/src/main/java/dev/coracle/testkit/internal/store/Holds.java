@@ -17,14 +17,14 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Tracks all holds of locks whose keys exist, and checks that they exclude each other. For each lock it simulates a
- * resource that refuses a fencing token lower than one that it has seen.
+ * Tracks each acquisition of a lock (a {@link Hold}) while its key is in the store, and checks mutual exclusion. For
+ * each lock it also simulates a protected resource, which refuses a fencing token lower than one that it has seen.
  */
 final class Holds {
     /**
-     * A hold that a user has acquired.
+     * One acquisition of a lock by an application thread.
      *
-     * @param floor the highest token that the lock's resource had seen when the user began to acquire the hold
+     * @param floor the highest fencing token that had been used with this lock when the thread began to acquire it
      */
     record AcquiredHold(User user, String lock, Hold hold, long floor) {
         ByteString key() {
@@ -44,25 +44,28 @@ final class Holds {
     /** The log index of a lease's latest grant or renewal, and the time at which it was first seen to be applied. */
     private record Renewal(long index, long appliedNanos) {}
 
-    /** The earliest time at which a lease may end, given its renewal at a log index. */
+    /**
+     * The earliest time at which a lease may expire, and the log index of the renewal from which that time was
+     * computed.
+     */
     private record End(long index, long nanos) {}
 
     private final UserContext context;
 
     /**
-     * Whether holds must exclude each other. False in runs in which clocks jump and users delete the keys of other
-     * users' holds.
+     * Whether mutual exclusion is checked. False in runs in which clocks jump and clients delete each other's lock
+     * keys.
      */
     private final boolean exclusive;
 
     private final Map<ByteString, AcquiredHold> byKey = new LinkedHashMap<>();
 
-    /** For each lock, the hold whose write its resource accepted last. */
+    /** For each lock, the holder that last wrote successfully to the simulated resource that the lock protects. */
     private final Map<String, AcquiredHold> lastWriters = new HashMap<>();
 
     /**
-     * The keys that were put in the current cluster. For holds from before a restore, only the order of tokens is
-     * checked.
+     * The keys written since the cluster was created or last restored. A lock with an older key is checked only for the
+     * order of its fencing tokens, not for mutual exclusion.
      */
     private final Set<ByteString> ownKeys = new HashSet<>();
 
@@ -79,7 +82,7 @@ final class Holds {
         this.exclusive = exclusive;
     }
 
-    /** Returns the highest token that a lock's resource has seen, or 0 if it has seen none. */
+    /** Returns the highest fencing token that any holder of this lock has used for a write, or 0 if there is none. */
     long floor(String lock) {
         AcquiredHold last = lastWriters.get(lock);
         return last == null ? 0 : last.hold.token();
@@ -109,8 +112,8 @@ final class Holds {
     }
 
     /**
-     * Writes to the lock's resource with a hold's token, even if the hold is no longer valid. The resource may refuse
-     * the write only if a later hold has overtaken this one.
+     * Simulates a write to the resource that a lock protects, with the holder's fencing token, even if the holder has
+     * lost the lock. It is a violation if the token is too low although no later holder has taken the lock.
      */
     void write(AcquiredHold held) {
         AcquiredHold last = lastWriters.get(held.lock);
@@ -130,8 +133,8 @@ final class Holds {
     }
 
     /**
-     * Checks that a hold is no longer valid when its key is deleted, because the next waiter may then get the lock at
-     * once.
+     * Called when a key is deleted. If it is a lock's key, checks that its holder no longer believes that it has the
+     * lock, because the next waiter may get the lock at once.
      */
     void onDeleted(ByteString key) {
         AcquiredHold held = byKey.remove(key);
@@ -140,7 +143,10 @@ final class Holds {
         }
     }
 
-    /** Checks that each hold is invalid as soon as a member could end its lease, even if no member has done so yet. */
+    /**
+     * Checks that no holder still believes that it has its lock once its lease could have expired, even if the cluster
+     * has not revoked the lease yet.
+     */
     void checkLeases(State state, Duration ttl) {
         for (AcquiredHold held : byKey.values()) {
             KeyValue entry = isExclusive(held) ? state.keys().get(held.key()) : null;
@@ -156,8 +162,8 @@ final class Holds {
     }
 
     /**
-     * Checks that the cluster does not end a lease before its TTL has passed since the last renewal, even if no hold
-     * uses the lease.
+     * Checks that the cluster does not expire a lease until a full TTL after its last renewal, even if no lock uses the
+     * lease.
      */
     void checkExpiry(Request command, State state) {
         Map<Long, LeaseState> leases = state.leases();
@@ -181,15 +187,15 @@ final class Holds {
     }
 
     /**
-     * Records that a new cluster begins. Its tokens need to be higher only if its wall clock, in microseconds, is ahead
-     * of all earlier tokens.
+     * Records that the cluster was restored to an older state. Fencing tokens must keep rising only if the new
+     * cluster's wall clock, in microseconds, is above all earlier tokens.
      */
     void onNewCluster(long calendarMillis) {
         ownKeys.clear();
         calendarWentBack |= calendarMillis * 1000 <= highestToken;
     }
 
-    /** Returns the keys that still exist for holds whose processes have ended. */
+    /** Returns the lock keys that are still in the store although their holders' processes have ended. */
     List<String> keysOfDead(Keyspace keys) {
         return byKey.values().stream()
                 .filter(held -> held.user.process.hasEnded() && keys.get(held.key()) != null)

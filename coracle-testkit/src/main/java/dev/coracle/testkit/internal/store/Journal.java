@@ -18,12 +18,15 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
- * A record of every revision of a store, against which reads and watches are checked. A revision is added when the
- * first member applies it, and is never compacted. A <em>position</em> is an index into this record. A cluster that
- * replaces an earlier one continues the same journal.
+ * A list of every revision of a store, against which reads and watches are checked. A revision is added when the first
+ * member applies it, and is never removed. A <em>position</em> is an index into this list. If the cluster is restored
+ * to an older state, the new cluster's revisions are appended to the same list.
  */
 final class Journal {
-    /** A revision, its events, and all keys after it. The first entry of each cluster has no events. */
+    /**
+     * One revision of the store: the changes that it made, and all keys after it. The first revision recorded for a
+     * cluster has no changes.
+     */
     record Entry(long revision, Keyspace keys, List<Event> events) {}
 
     private final List<Entry> entries = new ArrayList<>();
@@ -34,7 +37,9 @@ final class Journal {
     private long clusterId = -1;
     private int clusterStart;
 
-    /** Adds the revisions of a member's state that the journal lacks, and passes their events to {@code onEvent}. */
+    /**
+     * Records the revisions in a member's state that are not recorded yet, and passes their changes to {@code onEvent}.
+     */
     void extend(State state, Consumer<Event> onEvent) {
         if (clusters.add(state.clusterId())) {
             clusterId = state.clusterId();
@@ -51,21 +56,22 @@ final class Journal {
         }
     }
 
-    /** Returns the number of clusters that the journal has seen. */
+    /** Returns the number of clusters seen so far: the original one, and one for each restore. */
     int clusters() {
         return clusters.size() - 1;
     }
 
     /**
-     * Returns the position {@code back} entries before the newest, but not one before the beginning of the current
-     * cluster.
+     * Returns the index of the entry that is {@code back} revisions before the newest. Stops at the current cluster's
+     * first entry.
      */
     int recent(int back) {
         return Math.max(clusterStart, newest() - back);
     }
 
     /**
-     * Returns the newest position. Its revision is committed, so a read that begins now must not see an earlier one.
+     * Returns the index of the newest entry. Its revision is committed, so a read that begins now must not see an
+     * earlier one.
      */
     int newest() {
         return entries.size() - 1;
@@ -79,14 +85,17 @@ final class Journal {
         return at(newest()).keys;
     }
 
-    /** Returns the positions, starting at {@code from}, at which the store's keys meet a condition. */
+    /**
+     * Returns the indexes of the recorded revisions, starting at {@code from}, in which the store's keys meet a
+     * condition.
+     */
     IntStream where(int from, Predicate<Keyspace> condition) {
         return IntStream.rangeClosed(from, newest()).filter(position -> condition.test(at(position).keys));
     }
 
     /**
-     * Returns the first position after {@code after} that changes a key in the span or begins a new cluster; -1 if
-     * there is none.
+     * Returns the index of the first recorded revision after {@code after} that changes a key in {@code span} or begins
+     * a restored cluster; -1 if there is none.
      */
     int nextChange(int after, Span span) {
         return IntStream.rangeClosed(after + 1, newest())
@@ -96,7 +105,10 @@ final class Journal {
                 .orElse(-1);
     }
 
-    /** Returns the events at a position that concern keys in the span, in the form in which a watch reports them. */
+    /**
+     * Returns the changes that the revision at index {@code position} made to keys in {@code span}, in the form in
+     * which a watch reports them.
+     */
     List<Event> eventsAt(int position, Span span) {
         return at(position).events.stream()
                 .filter(event -> span.contains(event.entry().key()))
@@ -117,7 +129,10 @@ final class Journal {
         return entry.key().substring(prefix.key().size()).toStringUtf8();
     }
 
-    /** Returns the oldest key in the queue of a lock or an election. That key belongs to the holder or leader. */
+    /**
+     * Returns the oldest key in the range {@code queue}, which has one key for each contender for a lock or election.
+     * The oldest belongs to the current holder or leader.
+     */
     static Optional<KeyValue> first(Keyspace keys, Span queue) {
         return keys.ascending(queue).stream().min(Comparator.comparingLong(KeyValue::createRevision));
     }

@@ -16,19 +16,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 
-/**
- * The users' operations on leases, on entries that expire, and on the store as a whole, with the checks of their
- * results.
- */
+/** Random client operations on leases, on expiring keys and on the store as a whole, with checks of their results. */
 final class KeyOperations {
     private static final String EXPIRING = "expiring";
 
-    /** The range of the keys that users put with a TTL or with a lease of their own. */
+    /** The range of the keys that clients write with a TTL, or with a lease created for that key. */
     static final Span EXPIRING_SPAN = Span.prefix("map:" + EXPIRING + "/");
 
     /**
-     * The smallest history limit that users set, about 100 events. The store then compacts often, but keeps a command's
-     * revisions long enough for the {@link Journal} to read them.
+     * The smallest size to which clients limit the store's history of changes: about 100 changes. The store then
+     * compacts often, but keeps each revision long enough for the {@link Journal} to record it.
      */
     private static final long MIN_HISTORY_BYTES = 65_536;
 

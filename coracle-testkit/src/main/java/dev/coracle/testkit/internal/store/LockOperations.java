@@ -20,7 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
-/** The users' operations on locks and elections, with the checks of their results. */
+/** Random client operations on locks and elections, with checks of their results. */
 final class LockOperations {
     /** The prefix of the names of all locks and elections. */
     static final String PREFIX = "lock-";
@@ -28,10 +28,16 @@ final class LockOperations {
     static final String ELECTION = PREFIX + "election";
     static final Span ELECTION_SPAN = Span.prefix(ELECTION + "/");
 
-    /** The names as they are in keys. The second is that of {@code lock("lock-b:1")}. */
+    /**
+     * The names of the locks that clients compete for, escaped as in the store's keys. The second is the escaped form
+     * of {@code lock-b:1}.
+     */
     private static final List<String> LOCKS = List.of(PREFIX + "a", PREFIX + "b%3A1");
 
-    /** How long an attempt with a timeout may wait for the cluster's first answer, however short that timeout is. */
+    /**
+     * How long a call such as {@code tryAcquire} may wait for the cluster's first answer, even if its own timeout is
+     * shorter.
+     */
     private static final Duration FIRST_ANSWER_LIMIT = Duration.ofSeconds(2);
 
     private static final Duration SHORT_WORK = Duration.ofMillis(20);
@@ -41,7 +47,7 @@ final class LockOperations {
     private final Users.Rules rules;
     private final BooleanSupplier finishing;
 
-    /** For each process, the hold that it never releases, so that its lease stays alive. */
+    /** For each process, a lock that it never releases, so that it keeps renewing its lease. */
     private final Map<UserProcess, Holds.AcquiredHold> kept = new HashMap<>();
 
     private int values;
@@ -208,7 +214,8 @@ final class LockOperations {
             work(held, random);
             if (!hold.isValid()) {
                 user.call("Hold.lost/0", rules.ttl(), () -> {
-                    // Block until the store interrupts this task, which it must do because the hold is lost.
+                    // Block until the store interrupts this task, which it must do because the task has lost the
+                    // election's leadership.
                     user.process.await(new CompletableFuture<>());
                     return true;
                 });
@@ -253,7 +260,7 @@ final class LockOperations {
     }
 
     /**
-     * Checks a hold's validity, sleeps, and then writes to the lock's resource and perhaps the store. This simulates a
+     * Checks that the lock is still held, sleeps, and then writes with the lock's fencing token. This simulates a
      * thread that is paused between its check and its write.
      */
     private void work(Holds.AcquiredHold held, SplittableRandom random) throws InterruptedException {

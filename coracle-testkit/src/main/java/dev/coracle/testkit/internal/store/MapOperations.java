@@ -15,13 +15,16 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Predicate;
 
-/** The users' operations on the map and the counter. They are recorded in histories for the linearizability checker. */
+/**
+ * Random client operations on a map and a counter in the store. They are recorded in histories for the linearizability
+ * checker.
+ */
 final class MapOperations {
     private static final int KEYS = 3;
 
     /**
-     * The calls that retry internally. They may begin another read and write just before the request timeout, so they
-     * get more time.
+     * The map methods that loop over a read and a conditional write until the write succeeds. Their last round may
+     * start just before the request timeout, so they are allowed three timeouts.
      */
     private static final Set<String> RETRYING = Set.of("StoreMap.replace/3", "StoreMap.compute/2");
 
@@ -103,8 +106,8 @@ final class MapOperations {
     }
 
     /**
-     * Reads the map's size or whole content. Such a read spans all keys, so it is checked against the journal instead
-     * of the model.
+     * Reads the map's size or whole content. The linearizability checker works key by key, so this result is instead
+     * compared with the store's recorded revisions.
      */
     private void readWhole(User user, SplittableRandom random) throws InterruptedException {
         StoreMap<String> map = mapOf(user, user.generation.name);

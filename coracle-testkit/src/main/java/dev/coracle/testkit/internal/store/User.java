@@ -12,10 +12,10 @@ import java.util.concurrent.CompletionException;
  * in time.
  */
 final class User {
-    /** The time limit for a call that may block for as long as the faults last. */
+    /** A practically infinite time limit, for calls that may block until all faults have ended. */
     static final Duration UNLIMITED = Duration.ofDays(1);
 
-    /** One random operation of a user, which may consist of several calls of the store. */
+    /** One random operation of an application thread, which may consist of several calls of the store. */
     interface Operation {
         void run(User user, SplittableRandom random) throws InterruptedException;
     }
@@ -29,7 +29,10 @@ final class User {
     final Store store;
     final Journal journal;
 
-    /** The generation of the cluster in which this user's operation began. */
+    /**
+     * Identifies the cluster that was running when this operation began. It may since have been replaced by one
+     * restored from an older state.
+     */
     final Generation generation;
 
     private final Duration requestTimeout;
@@ -82,7 +85,10 @@ final class User {
         });
     }
 
-    /** Records the name of a call that has returned without contacting the cluster, and returns that call's result. */
+    /**
+     * Records, for test coverage, that the API method {@code name} was called. Returns {@code result} unchanged. For
+     * calls that do not contact the cluster.
+     */
     <T> T local(String name, T result) {
         process.note(name);
         return result;

@@ -2,15 +2,21 @@ package dev.coracle.testkit.internal.store;
 
 import dev.coracle.testkit.Invariant;
 
-/** The services of the simulation that the users of a store and their checks need. */
+/**
+ * Gives the simulated clients of a store access to the simulation: its clock, its event log, and the reporting of
+ * violations.
+ */
 public interface UserContext {
     /** Returns the true simulated time, which is free of the drift and the jumps of the hosts' clocks. */
     long nowNanos();
 
-    /** Gives the next operation a number, and tells whether the plan of this run includes that number. */
+    /**
+     * Counts one more client operation, and tells whether to perform it. A run that is being shrunk or replayed may
+     * skip some operations.
+     */
     boolean admitsOperation();
 
-    /** Adds a line to the simulation's diary. */
+    /** Adds a line to the simulation's event log. */
     void note(String text);
 
     /**

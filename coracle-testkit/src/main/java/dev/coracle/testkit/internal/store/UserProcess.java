@@ -9,7 +9,7 @@ import java.util.concurrent.CompletableFuture;
  * it ends.
  */
 public interface UserProcess {
-    /** Returns the process's store, which is either a member or a connection to the members. */
+    /** Returns the {@code Store} that this process has opened. It either embeds a member or is a remote client. */
     Store store();
 
     /** Tells whether the process has ended. */
@@ -31,8 +31,8 @@ public interface UserProcess {
     void onAnswer();
 
     /**
-     * Records that an API method without a deadline was called. The name has the form {@code Hold.token/0}: class,
-     * method and number of parameters.
+     * Records, for test coverage, that an API method was called. No deadline is checked. The name has the form
+     * {@code Hold.token/0}: class, method and number of parameters.
      */
     void note(String call);
 

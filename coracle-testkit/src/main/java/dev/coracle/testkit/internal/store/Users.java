@@ -21,21 +21,21 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * The threads that use a simulated store, two in each process. Each thread alternates between sleeping and a random
- * operation.
+ * The application threads that call a simulated store, two in each process. Each thread alternates between sleeping and
+ * a random operation.
  */
 public final class Users {
     /**
-     * The settings that all users of one run share.
+     * The settings that all application threads of one run share.
      *
      * @param ttl the TTL of the processes' leases
-     * @param breaksLeases whether the run breaks the assumptions of leases: clocks jump, and users delete the keys of
-     *     holds
+     * @param breaksLeases whether the run breaks the assumptions of leases: clocks jump, and clients delete each
+     *     other's lock keys
      */
     public record Rules(Duration ttl, Duration requestTimeout, boolean breaksLeases) {
         /**
-         * Returns the true time in which {@code time} passes on the fastest clock of a member, which is fast by a
-         * tenth.
+         * Returns the least simulated time in which a member's clock can advance by {@code time}. Such a clock runs at
+         * most 10% fast.
          */
         static long shortestNanos(Duration time) {
             return time.toNanos() / 11 * 10;
@@ -45,7 +45,7 @@ public final class Users {
     private static final int THREADS = 2;
     private static final Duration LONGEST_REST = Duration.ofMillis(150);
 
-    /** The refusals that a valid request can get in this simulation. Any other refusal is a violation. */
+    /** The errors with which the store may reject a valid request in this simulation. Any other is a violation. */
     private static final Set<StoreException.Kind> REFUSALS =
             Set.of(StoreException.Kind.COMPACTED, StoreException.Kind.LEASE_NOT_FOUND, StoreException.Kind.FULL);
 
@@ -63,7 +63,7 @@ public final class Users {
 
     private boolean active;
 
-    /** Creates the users of one run. They have no processes until {@link #add} is called. */
+    /** Creates an instance without any threads. Threads run only in the processes that are passed to {@link #add}. */
     public Users(UserContext context, SplittableRandom random, Rules rules) {
         this.context = context;
         this.random = random;
@@ -84,7 +84,10 @@ public final class Users {
 
     // ---- the users' threads
 
-    /** Adds a process that has opened its store, and starts its threads if the users are active. */
+    /**
+     * Adds a process that has opened its store. Its threads start at once, or at the next {@link #resume} if the
+     * workload is stopped.
+     */
     public void add(UserProcess process) {
         processes.add(process);
         if (active) {
@@ -139,7 +142,8 @@ public final class Users {
         } catch (RaftException e) {
             context.note(user + " is told " + e.kind() + ", " + e.certainty() + ": " + e.getMessage());
         } catch (StoreException e) {
-            // A restored cluster whose wall clock has gone back has not yet reached the revisions of the lost cluster.
+            // Revision numbers start from the wall clock. If a restored cluster's clock is behind, a revision of the
+            // old cluster lies in its future.
             boolean wentBack = user.generation.isOver && e.kind() == StoreException.Kind.FUTURE_REVISION;
             if (!REFUSALS.contains(e.kind()) && !wentBack) {
                 context.violated(Invariant.STORE_CONTRACT, user + " is refused: " + e.getMessage());
@@ -174,14 +178,17 @@ public final class Users {
         process.after(Duration.ZERO, () -> process.expectEnd(name, rules.requestTimeout, call.get()));
     }
 
-    /** Reads the counter on a new thread of a process. */
+    /** Reads the shared counter in the store, on a new thread of a process. */
     public void readCounter(UserProcess process) {
         start(process, (user, own) -> maps.readCounter(user));
     }
 
     // ---- events in the members
 
-    /** Updates the journal and checks the leases. Called for each command when the first member has applied it. */
+    /**
+     * Records the store's new revisions, and checks that locks and leases have not ended too early or too late. Called
+     * once for each command, when the first member has applied it.
+     */
     public void onApplied(Request command, State state) {
         journal.extend(state, event -> {
             if (event.isDeletion()) {
@@ -196,8 +203,8 @@ public final class Users {
     }
 
     /**
-     * Records that the cluster is lost, and that a new one starts on a host whose wall clock shows
-     * {@code calendarMillis}.
+     * Records that the cluster is replaced by one restored from an older state. {@code calendarMillis} is the
+     * wall-clock time on the new cluster's host.
      */
     public void onNewCluster(long calendarMillis) {
         generation().isOver = true;
@@ -205,19 +212,21 @@ public final class Users {
         holds.onNewCluster(calendarMillis);
     }
 
-    /** Tells whether the store of the newest cluster is initialized and serves requests. */
+    /**
+     * Tells whether the store is initialized and serves requests. After a restore, this refers to the restored cluster.
+     */
     public boolean hasBegun() {
         return journal.clusters() == generations.size();
     }
 
     // ---- results for the final checks
 
-    /** Returns the keys that still exist for holds whose processes have ended. */
+    /** Returns the lock keys that are still in the store although their holders' processes have ended. */
     public List<String> keysOfDeadHolders() {
         return holds.keysOfDead(journal.keys());
     }
 
-    /** Returns the keys of locks that belong to no valid hold. */
+    /** Returns the lock keys in the store that do not belong to a current, valid holder. */
     public List<String> abandonedKeys() {
         return keysIn(Span.prefix(LockOperations.PREFIX))
                 .filter(key -> !holds.isHeld(key))
@@ -225,7 +234,7 @@ public final class Users {
                 .toList();
     }
 
-    /** Returns the keys with a TTL or a lease of their own that have not expired yet. */
+    /** Returns the keys that clients wrote in order to test expiry and that are still in the store. */
     public List<String> expiringKeys() {
         return keysIn(KeyOperations.EXPIRING_SPAN).map(ByteString::toStringUtf8).toList();
     }
@@ -239,12 +248,15 @@ public final class Users {
         return watches.lagging();
     }
 
-    /** Returns the history of the operations on the maps of all generations. */
+    /** Returns one history of all map operations of this run, including those before a restore of the cluster. */
     public History<MapModel.Input, String> mapHistory() {
         return maps.history();
     }
 
-    /** Returns one history of the operations on the counter for each generation. */
+    /**
+     * Returns the histories of the counter operations: one for the original cluster, and one for each cluster restored
+     * from an older state.
+     */
     public List<History<Counter.Input, Long>> counterHistories() {
         return generations.stream().map(generation -> generation.counterHistory).toList();
     }

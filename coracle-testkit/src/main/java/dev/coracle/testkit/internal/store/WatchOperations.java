@@ -17,7 +17,10 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletionException;
 import java.util.stream.IntStream;
 
-/** Opens and closes watches, and compares the events that their listeners receive with the {@link Journal}. */
+/**
+ * Opens and closes watches, and compares the events that their listeners receive with the store's revisions, as
+ * recorded in the {@link Journal}.
+ */
 final class WatchOperations {
     private static final int MAX_WATCHES_PER_PROCESS = 2;
 
@@ -144,8 +147,8 @@ final class WatchOperations {
     }
 
     /**
-     * Checks the listener of a map. The listener is told no revisions, so this class keeps every position in the
-     * journal that fits the events so far.
+     * Checks the events that a map's listener receives. They carry no revision numbers, so this class tracks every
+     * recorded revision that is consistent with the events so far.
      */
     private final class MapObserver extends Observer implements StoreMap.Listener<String> {
         private List<Integer> positions;
@@ -204,8 +207,8 @@ final class WatchOperations {
     }
 
     /**
-     * Checks the listener of an election. A listener that falls behind the store's history may skip leaders, so only
-     * the order of the leaders is checked.
+     * Checks the leaders that an election's listener is told of. A slow listener may miss leaders whose revisions were
+     * compacted, so only their order is checked.
      */
     private final class LeaderObserver extends Observer {
         private int position;

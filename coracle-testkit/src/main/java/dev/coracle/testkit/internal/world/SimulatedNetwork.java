@@ -155,8 +155,8 @@ public final class SimulatedNetwork {
     }
 
     /**
-     * Tells whether another node has tried to open a stream to the member that last listened at an address, and
-     * addressed it by that member's id.
+     * Tells whether a peer has tried to connect to the latest member at this address. Only handshakes that name that
+     * member's id as their receiver count.
      */
     public boolean wasCalledByPeer(String address) {
         Endpoint endpoint = endpoints.get(address);
@@ -454,7 +454,7 @@ public final class SimulatedNetwork {
         } catch (RuntimeException e) {
             responder.unknown(String.valueOf(e.getMessage()));
         } catch (BugError e) {
-            // The real transport reports an Error on one of its threads in the same way.
+            // Report the Error to the member as a failure, as the real transport does when an RPC handler throws one.
             target.binding.listener().failed(e);
         }
     }
