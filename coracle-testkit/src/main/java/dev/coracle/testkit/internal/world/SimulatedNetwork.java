@@ -431,7 +431,9 @@ public final class SimulatedNetwork {
             }
 
             private void respond(Runnable end) {
-                if (answered || target.process.hasEnded() || !target.process.host().hasPower()) {
+                if (answered
+                        || target.process.hasEnded()
+                        || !target.process.host().hasPower()) {
                     return;
                 }
                 answered = true;
