@@ -175,8 +175,13 @@ class LimitsLongTest {
             assertThat(failure.certainty()).isEqualTo(RaftException.Certainty.RETRY);
         });
         assertThat(accepted).hasSizeGreaterThanOrEqualTo(atLeast);
-        assertThat(accepted.stream().map(LimitsLongTest::failureOf).filter(Objects::nonNull).limit(1))
-                .isEmpty();
+        // The member's small heap has room for fewer bytes of requests than this process allows.
+        assertThat(accepted.stream()
+                        .map(LimitsLongTest::failureOf)
+                        .filter(Objects::nonNull)
+                        .map(failure -> RaftException.of(failure).kind()))
+                .isSubsetOf(RaftException.Kind.OVERLOADED);
+        keys.put(put).join();
     }
 
     @Test
