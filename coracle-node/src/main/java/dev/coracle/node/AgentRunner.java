@@ -25,8 +25,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class AgentRunner implements AutoCloseable {
     /**
-     * How many times an idle thread spins before it sleeps. That is long enough for another running thread to pass it
-     * work, but takes less time than waking a thread.
+     * How many times an idle thread spins before it sleeps. The spinning lasts long enough for another running thread
+     * to hand over new work, but is shorter than the time needed to wake a sleeping thread.
      */
     private static final int SPINS = 64;
 
@@ -195,9 +195,9 @@ public final class AgentRunner implements AutoCloseable {
     }
 
     /**
-     * Chooses how long this runner's thread sleeps. If the worker recently asked for a short sleep while another thread
-     * ran it, it will probably do so again. This sleep is then equally short, so that the other thread need not wake
-     * this one each time.
+     * Chooses how long this runner's thread sleeps: no longer than the worker asks for now, and no longer than it
+     * recently asked for while another thread ran it through {@link #help}. A worker that asked for a short sleep will
+     * probably ask again. If this runner's thread then wakes soon anyway, the helping thread need not wake it.
      */
     private long planSleep() {
         long now = clock.nanoTime();
@@ -208,8 +208,9 @@ public final class AgentRunner implements AutoCloseable {
     }
 
     /**
-     * Records how long the worker may stay idle, and tells whether this runner's sleeping thread will wake by itself
-     * within that time.
+     * Called by a thread that has run the worker through {@link #help}. Records how long the worker may now stay idle.
+     * Returns true if this runner's sleeping thread need not be woken: it wakes by itself in time, or the worker may
+     * stay idle indefinitely.
      */
     private boolean mayRest() {
         long now = clock.nanoTime();
@@ -235,8 +236,9 @@ public final class AgentRunner implements AutoCloseable {
     private void sleep(long nanos) {
         LockSupport.parkNanos(this, nanos);
         while (state != WAKING && !STATE.compareAndSet(this, ASLEEP, RUNNING)) {
-            // Another thread is running the worker, and may be relying on this thread's timed wake-up. Signal that
-            // thread, so that it hands the worker back when it is done.
+            // Another thread is running the worker in help(), and may expect this thread to wake up later on a timeout.
+            // That timeout may have just passed. So signal the helping thread, which then wakes this thread when it is
+            // done.
             wake();
             LockSupport.parkNanos(this, nanos);
         }
@@ -247,8 +249,8 @@ public final class AgentRunner implements AutoCloseable {
      * after it has queued work.
      */
     public void wake() {
-        // The queues publish work with ordered writes. Without a fence, the read of the state below could be reordered
-        // before such a write.
+        // The caller has just queued work, and the queues use only release writes. Without a full fence, the read of
+        // this runner's state below could be reordered before that write, and the wake-up could be lost.
         VarHandle.fullFence();
         for (int seen = state; seen == ASLEEP || seen == RUNNING; seen = state) {
             if (STATE.compareAndSet(this, seen, seen == ASLEEP ? WAKING : SIGNALLED)) {

@@ -10,8 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lists, empties and moves aside the directories of a node. A directory may be a symbolic link or a mount point. In
- * that case it must stay where it is, and its files cannot be renamed to another file system.
+ * Lists, empties and moves aside the directories of a node. A directory that is a symbolic link or a mount point must
+ * stay where it is, so only its contents are moved. They must stay on the same file system, because files cannot be
+ * renamed to another one.
  */
 public final class Directories {
     /** The name of the recovery directory that some file systems create at their root. */

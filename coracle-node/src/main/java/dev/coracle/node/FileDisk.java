@@ -153,13 +153,14 @@ public final class FileDisk implements Disk {
     @Override
     public boolean isSameVolume(Path one, Path other) throws IOException {
         try {
-            // Device numbers cannot tell two mounts of one file system apart. So rename a file that does not exist:
-            // Linux reports different mounts before it looks for the file.
+            // Device numbers cannot tell two mounts of one file system apart. So try to rename a file that does not
+            // exist. If the mounts differ, Linux reports that error before it notices that the file is missing.
             rename(one.resolve(NO_FILE), other.resolve(NO_FILE));
         } catch (AtomicMoveNotSupportedException e) {
             return false;
         } catch (NoSuchFileException e) {
-            // Either the mount is the same, or this system looks for the file first. Compare the devices below.
+            // The rename proved nothing: either the directories share a mount, or this operating system reports a
+            // missing file first. So compare the device numbers below.
         }
         return !one.getFileSystem().supportedFileAttributeViews().contains("unix")
                 || Files.getAttribute(one, "unix:dev").equals(Files.getAttribute(other, "unix:dev"));

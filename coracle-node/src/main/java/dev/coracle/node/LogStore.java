@@ -33,16 +33,17 @@ public interface LogStore extends AutoCloseable {
     Recovered recover(long group);
 
     /**
-     * Returns the terms of all entries that can be {@linkplain #read read} after recovery, even entries that the
-     * snapshot covers. The list starts with the id of the entry before the first readable one, followed by the id of
-     * the first entry of each later term.
+     * Returns the terms of all entries that can be {@linkplain #read read} after recovery, including entries that the
+     * recovered snapshot covers. The list starts with the id (term and index) of the entry just before the first
+     * readable entry. It continues with the id of the first entry of each later term.
      *
-     * <p>A leader sends these entries, instead of the snapshot, to a member that is only slightly behind. There must be
-     * no gap between them and the snapshot, so entries replaced by a leader's snapshot are left out.
+     * <p>A leader uses the covered entries to catch up a member that is only slightly behind, without sending a
+     * snapshot. The entries must reach the recovered snapshot without a gap. So leave out entries that were replaced by
+     * a snapshot from a leader.
      *
      * <p>Called after {@link #recover}, before the group's first append.
      *
-     * @return by default an empty list, which offers no entries before the snapshot
+     * @return by default an empty list, which means that no entries before the snapshot are available
      */
     default List<EntryId> retainedTerms(long group) {
         return List.of();
@@ -88,16 +89,18 @@ public interface LogStore extends AutoCloseable {
      * is not durable until {@link #sync} is called.
      *
      * <p>NB: if the log has no entry with the snapshot's index and term, the snapshot comes from a leader and replaces
-     * the log. If recovery later starts from this snapshot, it must discard all entries appended before the record,
-     * whatever their index, because they belong to another history. If a crash lost the hard state that commits the
-     * snapshot, recovery must keep those entries instead.
+     * the log. Recovery must then handle two cases. If it starts from this snapshot, it must discard all entries
+     * appended before the record, whatever their index, because they belong to another history. But a crash may have
+     * lost the hard state whose commit index covers the snapshot. In that case recovery must keep those entries.
      */
     void appendSnapshot(long group, SnapshotMetadata snapshot) throws StorageException;
 
     /**
-     * Makes all appended data durable, with one exception. If the last appends only raised the commit index, they may
-     * wait for the next sync, because Raft treats that index as volatile (Figure 2). They must not wait if the commit
-     * index has just reached a snapshot, because recovery ignores a snapshot beyond the stored commit index.
+     * Makes all appended data durable, with one exception. If the last appends only raised the commit index, the store
+     * may leave them for a later sync, because Raft treats that index as volatile (Figure 2).
+     *
+     * <p>The exception does not apply if those appends raised the commit index far enough to cover a recorded snapshot.
+     * Recovery ignores a snapshot whose index is above the stored commit index.
      */
     void sync() throws StorageException;
 

@@ -97,9 +97,9 @@ public interface StateMachine {
      * faults that taking a new snapshot would not cure. The event loop's thread calls this, so it must be thread-safe
      * and must not block.
      *
-     * <p>While there is a fault, the node reports the text as a warning, and avoids leadership if it can. A failed
-     * transfer does not make it take a new snapshot. A snapshot request fails if nothing was applied since the last
-     * snapshot.
+     * <p>While there is a fault, the node reports the returned text as a warning, and avoids leadership if it can. The
+     * node also takes no new snapshot after a failed snapshot transfer. A call of {@link RaftNode#snapshot} fails if
+     * nothing was applied since the last snapshot.
      */
     default @Nullable String snapshotFault() {
         return null;

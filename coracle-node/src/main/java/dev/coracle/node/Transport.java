@@ -51,8 +51,8 @@ public interface Transport extends AutoCloseable {
 
         /**
          * Reports that a working connection to a peer has closed and a new one was refused, so the peer's process has
-         * probably ended. A transport reports this once for each such connection. It is only a hint for
-         * {@link NodeConfig.Builder#fastFailover}, and may be wrong or missing.
+         * probably ended. A transport reports this once for each working connection that closes. The report is only a
+         * hint for {@link NodeConfig.Builder#fastFailover}, and may be wrong or missing.
          */
         default void connectionRefused(long group, long peer) {}
 

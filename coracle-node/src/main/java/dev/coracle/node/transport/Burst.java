@@ -22,8 +22,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class Burst {
     /**
-     * An action that makes queued items move on, for example by waking a thread or writing to a socket. It runs once
-     * even if it was deferred many times, and must not block.
+     * An action that delivers queued requests or replies, for example by waking their consumer's thread or writing them
+     * to a socket. It must not block. If it is passed to {@link Burst#defer} several times before it runs, it runs only
+     * once.
      */
     public interface Flush {
         /**
@@ -33,8 +34,9 @@ public final class Burst {
         void flush();
 
         /**
-         * Called instead of {@link #flush} when the calling thread has finished its batch. The thread is then free, so
-         * it may process the queued items itself instead of waking another thread.
+         * Called instead of {@link #flush} at the end of {@link Burst#run}, on the thread that deferred this flush.
+         * That thread has finished its own work, so it may process the queued items itself instead of waking another
+         * thread.
          */
         default void flushAtEnd() {
             flush();
@@ -48,7 +50,8 @@ public final class Burst {
     private static final ThreadLocal<@Nullable Burst> CURRENT = new ThreadLocal<>();
 
     /**
-     * The batches, on all threads, that currently hold back a flush. A timer runs their flushes if they wait too long.
+     * The calls of {@link #run}, on all threads, that have deferred flushes which have not run yet. A timer runs any of
+     * those flushes that wait too long.
      */
     private static final Set<Burst> WAITING = ConcurrentHashMap.newKeySet();
 
@@ -66,8 +69,8 @@ public final class Burst {
      */
     private static volatile boolean busy;
 
-    // The flushes that this batch holds back. Guarded by this. This object is in WAITING exactly while the set is not
-    // empty.
+    // The flushes that were deferred during this call of run() and have not run yet. Guarded by this object's monitor.
+    // This object is in WAITING exactly while it has such flushes.
     private final Set<Flush> deferred = new LinkedHashSet<>();
 
     /** The number of timer ticks since the oldest waiting flush was deferred. */
@@ -102,7 +105,7 @@ public final class Burst {
     }
 
     /**
-     * Defers a flush until this thread has finished the batch that it is handling in {@link #run}. Returns false if
+     * Defers a flush, such as a socket write, until this thread's current call of {@link #run} ends. Returns false if
      * that is not possible, for example outside {@code run}; the caller must then flush by itself.
      */
     public static boolean defer(Flush flush) {
@@ -111,8 +114,8 @@ public final class Burst {
     }
 
     /**
-     * Runs the flushes that this thread has deferred. Call this before waiting for a request, which might otherwise not
-     * have been sent yet.
+     * Runs the flushes, such as socket writes, that this thread has deferred. Call this before waiting for a reply,
+     * because the request may not be sent until its flush has run.
      */
     public static void flushNow() {
         Burst burst = CURRENT.get();

@@ -38,7 +38,8 @@ public record HostPort(String host, int port) {
             throw new IllegalArgumentException(
                     field + " of " + address.length() + " characters must have at most " + MAX_CHARACTERS);
         }
-        // Addresses are written into line-based files and into URLs, where these characters would change the meaning.
+        // Addresses are written into line-based files and into URLs. Whitespace, control characters, '/' and '@' would
+        // change their meaning there.
         if (address.chars()
                 .anyMatch(c -> Character.isWhitespace(c) || Character.isISOControl(c) || c == '/' || c == '@')) {
             throw new IllegalArgumentException(field + " \"" + address.replaceAll("\\p{Cntrl}", "?")

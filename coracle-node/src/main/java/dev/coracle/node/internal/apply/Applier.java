@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Applier extends ApplicationAgent {
     /**
-     * The maximum number of results that are held back while a batch is applied, before their callers are answered.
-     * Even small commands may have large results, so holding the results of a whole batch could fill the heap.
+     * The maximum number of entries that are applied before their proposers are given the results. Even small commands
+     * may have large results, so keeping the results of many entries could fill the heap.
      */
     private static final int MAX_HELD_RESULTS = 8;
 
@@ -51,8 +51,8 @@ public final class Applier extends ApplicationAgent {
     private final ApplierActivity activity = new ApplierActivity();
 
     /**
-     * Whether this applier runs on a real thread rather than in the simulator. Only then are replies sent in batches,
-     * because batching needs a real timer.
+     * Whether this applier runs on a real thread rather than in the simulator. Only then may several replies share one
+     * socket write or thread wake-up, because {@link Burst}, which combines them, needs a real timer.
      */
     private boolean hasRealThread;
 
@@ -85,8 +85,8 @@ public final class Applier extends ApplicationAgent {
     }
 
     /**
-     * Enables the batching of replies, which needs a real timer. Called before a dedicated thread starts to run this
-     * applier.
+     * Lets several replies share one socket write or thread wake-up; see {@link Burst}. That needs a real timer, so it
+     * is off in the simulator. Called before a dedicated thread starts to run this applier.
      */
     public void onRealThread() {
         hasRealThread = true;
@@ -109,8 +109,8 @@ public final class Applier extends ApplicationAgent {
             activity.leave();
             Check.that(finished.offer(next), "more work came back than was handed out");
             if (next instanceof ApplyWork.Pin pin && pin.pinned != null && lifecycle.hasStopped()) {
-                // The node has stopped, so its event loop may never collect this result. Close the state machine's
-                // snapshot view here, or it would leak.
+                // The state machine has just captured a view for a snapshot, but the node has stopped. Its event loop
+                // may never collect that view, so close the view here to avoid a leak.
                 pin.pinned.drop();
             }
             count++;

@@ -9,8 +9,8 @@ import java.util.ArrayDeque;
  */
 public final class UnappliedAge {
     /**
-     * Thins out the samples of the commit index. The time between two samples is at least the age of the oldest
-     * unapplied entry divided by this number, so even a very old backlog needs few samples.
+     * Limits how many samples of the commit index are kept. Two samples are at least {@code age / PRECISION} apart,
+     * where {@code age} is how long the oldest unapplied entry has waited. So even a very long wait needs few samples.
      */
     private static final int PRECISION = 64;
 

@@ -55,7 +55,7 @@ public final class NodeSettings implements Cloneable {
     public int catchUpEntries = 5_000;
     public long logCacheBytes = 32 << 20;
 
-    /** The size to which the log cache is shrunk once its entries are applied and stored by every follower. */
+    /** The size to which the log cache shrinks once its entries have been applied here and stored by all followers. */
     public long usedLogCacheBytes = 2 << 20;
 
     public int keptSnapshots = 2;

@@ -12,11 +12,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks whether this node's disk and state machine are fit for it to lead. Durations are counted in ticks, so a pause
- * of the whole process adds at most one election timeout. Used only by the node's event loop.
+ * Tracks whether this node's disk and state machine are healthy enough for the node to lead. Durations are counted in
+ * ticks, so a pause of the whole process adds at most one election timeout to them. Used only by the node's event loop.
  *
- * <p>Invariant: a fault makes a follower refuse leadership before it would make a leader resign, and the refusal lasts
- * longer. A fault that all members share, such as a command that is slow everywhere, therefore causes no election.
+ * <p>Invariant: given the same fault, a follower starts to refuse leadership before a leader would try to hand over,
+ * and keeps refusing for longer. A fault that all members share, such as a command that is slow everywhere, therefore
+ * causes no election.
  */
 public final class Health {
     /**
@@ -46,7 +47,7 @@ public final class Health {
 
     private long seenSteps;
 
-    /** The number of ticks for which work has been waiting for the state machine while no new call to it has begun. */
+    /** For how many ticks the state machine has been stalled: it has unfinished work, but no new call has begun. */
     private long stalledTicks;
 
     private long recoveryTicksLeft;

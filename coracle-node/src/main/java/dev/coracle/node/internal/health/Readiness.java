@@ -22,9 +22,9 @@ public final class Readiness {
     private final Health health;
 
     /**
-     * Whether this node can be assumed to have learned the leader's commit index. That is so after an append, which
-     * carries the index. It is also so after heartbeats in two different ticks, because the index is sent separately
-     * along with each heartbeat.
+     * Whether this node can be assumed to know the leader's commit index. An append carries that index, so one append
+     * is enough. The leader also sends the index in a separate message with each heartbeat, so hearing from the leader
+     * in two different ticks is enough too.
      */
     private boolean knowsLeaderCommit;
 
@@ -36,8 +36,9 @@ public final class Readiness {
     private boolean receivesAppends;
 
     /**
-     * A recent commit index. The time that this node takes to apply it shows whether the node keeps up. The next two
-     * fields hold the tick and the log's last index from when it was chosen.
+     * A recent commit index of the leader. The time that this node takes to apply the entries up to it shows whether
+     * the node keeps up. {@code targetTick} and {@code lastIndexAtTarget} are the tick and the log's last index at the
+     * moment when this target was chosen.
      */
     private long target = NO_TARGET;
 
@@ -45,8 +46,8 @@ public final class Readiness {
     private long lastIndexAtTarget;
 
     /**
-     * Whether the node keeps up, that is, applied the last sampled commit index in time. It is reset whenever no leader
-     * is known.
+     * Whether this node keeps up with the leader: it applied the entries up to a recent commit index in time. False
+     * while no leader is known.
      */
     private boolean caughtUp;
 
@@ -66,8 +67,9 @@ public final class Readiness {
     }
 
     /**
-     * Checks whether the node has applied the sampled commit index, and if so samples the current one. Called at the
-     * end of each iteration of the event loop.
+     * Checks whether this node has applied the entries up to {@link #target}, an earlier commit index of the leader. If
+     * so, the leader's current commit index becomes the new target. Called at the end of each iteration of the event
+     * loop.
      */
     public void update() {
         if (!nodeState.knowsLeader()) {

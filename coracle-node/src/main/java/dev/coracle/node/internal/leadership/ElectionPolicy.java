@@ -8,9 +8,9 @@ import dev.coracle.raft.Message;
 import dev.coracle.raft.RawNode;
 
 /**
- * Steers elections towards a leader that can serve requests. An unhealthy node lets other nodes campaign first, and the
- * nodes' election priorities are ignored where they could block an election. The Raft core alone judges logs and votes,
- * so safety is not affected. Used only by the node's event loop.
+ * Steers elections towards a leader that can serve requests. An unhealthy node lets other nodes campaign first. The
+ * nodes' configured election priorities are ignored where they could block an election. Safety is not affected, because
+ * only the Raft core compares logs and grants votes. Used only by the node's event loop.
  */
 public final class ElectionPolicy {
     /**

@@ -37,8 +37,9 @@ public final class LeaderHandover {
     private static final int PAUSE_TIMEOUTS = 2;
 
     /**
-     * Limits the back-off of an unhealthy leader that still serves requests but finds no successor. Each attempt to
-     * hand over holds up proposals, so the pause between attempts doubles, up to this multiple of the first pause.
+     * An unhealthy leader that finds no successor pauses before it asks the voters again, because each attempt delays
+     * proposals. If the leader still serves requests, the pause doubles each time, up to this multiple of the first
+     * pause.
      */
     private static final int MAX_PAUSE_FACTOR = 32;
 
@@ -202,9 +203,9 @@ public final class LeaderHandover {
     }
 
     /**
-     * Makes a faulty leader step down when it can no longer commit. A leadership transfer would not work if the
-     * reachable voters need a snapshot that this node cannot provide. This method is not called for a leader that is
-     * merely slow.
+     * Makes a leader step down when it has a fault, such as a full disk, and can no longer commit. It does not try a
+     * leadership transfer, which would fail if the reachable voters need a snapshot that this node cannot provide. This
+     * method is not called for a leader that is merely slow.
      */
     public void stepDownWithoutSuccessor(String fault) {
         if (core.leader() == id) {
@@ -255,8 +256,8 @@ public final class LeaderHandover {
 
     /**
      * Proposes an empty entry after a failed leadership transfer, so that the Raft core leaves a joint configuration.
-     * The core normally proposes that step by itself, but proposals are dropped during a transfer. It tries again only
-     * when another entry is applied, which never happens in an idle cluster.
+     * The core normally proposes leaving by itself, but that proposal is dropped during a transfer. The core retries
+     * only when another entry is applied, which would never happen in an idle cluster.
      */
     private void resumeLeavingJoint() {
         if (nodeState.configuration().autoLeave()) {

@@ -246,8 +246,8 @@ public final class Loop extends NodeAgent {
     @Override
     public long restNanos(long nowNanos) {
         if (lifecycle.hasStopped()) {
-            // A stopped node never sends its delayed messages or proposals, so their timers must not keep the thread
-            // awake.
+            // A stopped node never sends the messages or proposals that it has delayed for batching, so their timers
+            // must not keep the event loop's thread awake.
             return Long.MAX_VALUE;
         }
         return Math.min(
@@ -271,16 +271,17 @@ public final class Loop extends NodeAgent {
         if (room) {
             work += tick(nowNanos) + takeFetched() + transportEvents.take(nowNanos) + messageIntake.take(nowNanos);
         }
-        // Advance the failover even if the queue of disk writes is full. Otherwise its expired timer would keep this
-        // thread spinning. This is safe because a pre-vote writes nothing.
+        // Let fast failover, the early election after a leader's crash, proceed even if the queue of disk writes is
+        // full. Otherwise its expired timer would keep this thread spinning. This is safe because it only starts a
+        // pre-vote, which writes nothing.
         failover.advance(nowNanos);
         work += requestIntake.take(nowNanos) + dispatcher.dispatch(room, nowNanos);
         work += handleReadies(nowNanos);
         snapshots.startDueWork(nowNanos);
         compaction.compact();
         if (applier.changesMembers()) {
-            // Send the commit index before the state machine sees the configuration change. The application may then
-            // close the connection to a removed member, which must first learn of its removal.
+            // Send the commit index to the followers before the state machine sees a configuration change. A removed
+            // member must learn that its removal is committed before the application closes the connection to it.
             outbox.sendCommitUpdates();
             outbox.flush();
         }

@@ -52,8 +52,8 @@ final class RequestDispatcher {
     }
 
     /**
-     * Starts the waiting requests if a leader is known. Proposals keep waiting if the disk is behind or the current
-     * batch of entries is full.
+     * Starts the waiting requests if a leader is known. Proposals keep waiting if too many disk writes are unfinished,
+     * or if the commands already collected in this call fill one append message.
      *
      * @param room whether the queue of disk writes had room when this iteration of the event loop began
      * @return the number of requests that no longer wait
@@ -94,8 +94,9 @@ final class RequestDispatcher {
             } else if (nodeState.leader() != id) {
                 openRequests.failNotLeader(request, nodeState.leader());
             } else if (request instanceof Request.Transfer transfer) {
-                // Propose the waiting commands first, because the Raft core refuses proposals during a transfer. Any
-                // that do not fit into this batch are refused later, and can safely be retried.
+                // Propose the waiting commands first, because the Raft core refuses proposals during a leadership
+                // transfer. Only about one append message's worth is proposed here. The remaining commands are refused
+                // later, and can safely be retried.
                 proposeWaiting();
                 proposer.proposeBatch();
                 handover.transfer(transfer);

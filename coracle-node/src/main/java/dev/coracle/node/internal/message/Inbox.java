@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Inbox implements Transport.Inbound {
     private static final Logger LOGGER = LoggerFactory.getLogger(Logging.NAME);
-    /** A fixed size that is added to the size of each message's entries when the queued bytes are counted. */
+    /** The bytes that each queued message counts towards the inbox's size limit, in addition to its entries. */
     private static final int OVERHEAD_BYTES = 128;
     /** The maximum number of senders for which data attached to heartbeats is buffered. */
     private static final int MAX_NOTES = 64;
@@ -49,8 +49,9 @@ public final class Inbox implements Transport.Inbound {
     private final MpscAtomicArrayQueue<Message> messages;
 
     /**
-     * Snapshot messages have their own queue. If a full message queue rejected one, its transfer would be wasted, and
-     * the node would not know of the stored data.
+     * The received {@code InstallSnapshot} messages. They have their own queue, so that a full queue of ordinary
+     * messages cannot reject them. A rejection would waste the transfer, and the node would not learn that the
+     * transport has stored the snapshot's data.
      */
     private final MpscAtomicArrayQueue<ReceivedSnapshot> snapshots = new MpscAtomicArrayQueue<>(MAX_SNAPSHOTS);
 
@@ -58,9 +59,10 @@ public final class Inbox implements Transport.Inbound {
     private final AtomicLong refused = new AtomicLong();
 
     /**
-     * The latest "unreachable" report for each peer; the next map holds the results of snapshot transfers. Both bypass
-     * the bounded message queue, because a lost report could stall a peer: a leader sends it no entries until it learns
-     * how a snapshot transfer ended. Both maps are sorted to keep simulations deterministic.
+     * The transport's latest "unreachable" report for each peer. {@code snapshotStatus} likewise holds the latest
+     * result of a snapshot transfer to each peer. These reports bypass the bounded message queue, because losing one
+     * could stall a peer. For example, a leader sends a peer no entries until it learns how the snapshot transfer
+     * ended. The two maps are sorted to keep simulations deterministic.
      */
     private final ConcurrentSkipListMap<Long, Message> unreachable = new ConcurrentSkipListMap<>();
 

@@ -144,8 +144,9 @@ public final class CommitHandler {
      * Applies a committed configuration change to the Raft core, or refuses it if it is invalid. All nodes see the same
      * changes in the same order, so they all reach the same result.
      *
-     * <p>One exception is harmless. A node that joins a raft-rs cluster starts with a configuration that is newer than
-     * its log, so it may refuse an old change. The last change that names a member still decides that member's role.
+     * <p>There is one exception. A node that joins a raft-rs cluster starts with a configuration that is newer than its
+     * log, so it may refuse an old change that the others accepted. This is harmless, because each member's role is
+     * still decided by the last change that names the member.
      */
     private ApplyWork.Change applyConfigurationChange(Entry entry, Request.@Nullable Replicated<?> request) {
         String reason;

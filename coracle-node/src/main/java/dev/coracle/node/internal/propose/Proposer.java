@@ -49,8 +49,9 @@ public final class Proposer {
     }
 
     /**
-     * Takes waiting commands and configuration changes until the batch is full, or fails them if another node leads.
-     * The caller must then call {@link #proposeBatch} to propose the last commands.
+     * Takes waiting requests until the collected commands fill one append message. Commands are collected so that they
+     * can be proposed together, and configuration changes are proposed singly. If another node leads, the requests fail
+     * instead. The caller must then call {@link #proposeBatch} to propose the commands that are still collected.
      *
      * @param hasRoom whether the disk can take more entries; if not, a leader's requests keep waiting
      * @return the number of requests taken from the waiting queue

@@ -47,9 +47,12 @@ public final class LeaderLease {
     private boolean demanded;
 
     /**
-     * The last time at which a heartbeat told a follower that no lease depends on it. It is valid only if
-     * {@link #waived} is true. Invariant: no such heartbeat is sent from the start of the heartbeat round that
-     * establishes a lease until that lease ends. The reply to any heartbeat in that period may count towards the lease.
+     * The last time at which this leader sent a waiver: a heartbeat that tells a follower that no lease depends on it.
+     * Valid only if {@link #waived} is true.
+     *
+     * <p>Invariant: no waiver is sent between the start of the heartbeat round that establishes a lease and the end of
+     * that lease. The reason is that a follower's reply to any heartbeat in that period may count towards the lease's
+     * quorum.
      */
     private long waivedNanos;
 
@@ -90,10 +93,10 @@ public final class LeaderLease {
     }
 
     /**
-     * Decides whether the next heartbeat tells followers that no lease depends on them. They can then vote early if
-     * this leader dies. This is done only with {@code fastFailover}, and only once reads have stopped asking for the
-     * lease. The leader first waits for two lease lengths: one in which a last lease may start, and one for it to
-     * expire.
+     * Decides whether the next heartbeat tells followers that no lease depends on them, so that they can vote early if
+     * this leader dies. Such a heartbeat is sent only with {@code fastFailover}, and only if no read has asked for the
+     * lease for two lease lengths. A final lease may still start during the first length, and has expired by the end of
+     * the second.
      */
     public boolean maybeWaive() {
         long nowNanos = now();

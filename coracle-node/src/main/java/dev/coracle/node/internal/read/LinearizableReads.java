@@ -29,8 +29,8 @@ public final class LinearizableReads {
     private final ApplierQueue applier;
 
     /**
-     * The reads collected in this iteration of the event loop, which will share one ReadIndex request. The next list
-     * holds the reads that may be served from the leader's lease.
+     * The reads collected in this iteration of the event loop, which will share one ReadIndex request. Reads that may
+     * be served from the leader's lease are collected in {@code turnLeaseReads} instead.
      */
     private List<Request.Read> turnReads = new ArrayList<>();
 
@@ -105,8 +105,8 @@ public final class LinearizableReads {
     }
 
     private void ask(List<Request.Read> asking, boolean leased) {
-        // Take the time before the heartbeats are sent. The lease is measured from this time, and a later one would
-        // make it last too long.
+        // Read the clock before the ReadIndex request sends its heartbeats. The leader's lease is measured from this
+        // time, so reading the clock later would make the lease last too long.
         long nowNanos = lease.now();
         long leaseTerm = lease.mayUseRound(nowNanos) ? nodeState.leadingTerm() : 0;
         core.readIndex(pending.ask(asking, ticks.now(), nowNanos, leaseTerm, leased));
@@ -123,7 +123,8 @@ public final class LinearizableReads {
         }
         long index = leasedIndex();
         if (index < 0) {
-            // There is no lease, so these become ordinary reads. Their heartbeat round starts the next lease.
+            // This leader holds no lease, so confirm these reads with an ordinary ReadIndex request. That request's
+            // round of heartbeats also starts the next lease.
             turnReads.addAll(asking);
         } else {
             confirmedReads.add(new ConfirmedReads(index, asking));
@@ -183,8 +184,8 @@ public final class LinearizableReads {
         PendingReads.Batch answered = pending.answered(state.context());
         if (answered != null) {
             if (answered.leaderTerm() != 0 && answered.leaderTerm() == leadingTermNow()) {
-                // A node cannot become leader twice in one term. So this node has led ever since it asked, and the
-                // answer comes from a quorum of its followers.
+                // This node leads in the term in which it made the ReadIndex request. A node cannot become leader twice
+                // in one term, so it has led ever since, and a quorum of its followers confirmed the request.
                 lease.confirmed(answered.leaderTerm(), answered.askedNanos());
             }
             if (!answered.reads().isEmpty()) {
@@ -202,8 +203,8 @@ public final class LinearizableReads {
     }
 
     /**
-     * Passes on each read once the entry at its read index is queued for the state machine. The read is queued behind
-     * that entry.
+     * Queues for the state machine each read whose read index has been reached, meaning that the entry at that index is
+     * already queued. The read therefore runs after that entry is applied.
      */
     public void queueReached() {
         confirmedReads.removeIf(confirmed -> {

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class PendingReads {
     /**
-     * The length of a ReadIndex request's context, which holds a random id of this process run and a sequence number. A
-     * lease read's context has one more byte.
+     * The length of the context, the bytes that identify a ReadIndex request. A context holds {@link #runId} and a
+     * sequence number. It has one more byte if the leader may answer from its lease.
      */
     private static final int CONTEXT_BYTES = 2 * Long.BYTES;
 
@@ -65,12 +65,12 @@ final class PendingReads {
     }
 
     /**
-     * Removes and returns the batch of the ReadIndex request with this context, or null if that request is no longer
-     * pending.
+     * Removes and returns the reads that wait for the ReadIndex request with this context. Returns null if that request
+     * is no longer pending.
      */
     @Nullable
     Batch answered(Bytes context) {
-        // Answers usually arrive in the order of the requests, so the first batch nearly always matches.
+        // ReadIndex requests are usually answered in order, so the oldest pending one nearly always matches.
         for (Iterator<Batch> i = asked.iterator(); i.hasNext(); ) {
             Batch batch = i.next();
             if (batch.context().equals(context)) {
@@ -88,8 +88,8 @@ final class PendingReads {
     }
 
     /**
-     * Tells whether the newest unanswered ReadIndex request can renew the lease in {@code leaderTerm}, and was made at
-     * or after {@code nanos}.
+     * Tells whether a lease renewal is already under way. That is so if the newest unanswered ReadIndex request was
+     * made at or after {@code nanos}, and its answer can renew the lease in {@code leaderTerm}.
      */
     boolean hasLeaderRoundSince(long leaderTerm, long nanos) {
         Batch last = asked.peekLast();

@@ -175,7 +175,8 @@ public abstract class Request<T extends @Nullable Object> {
             } else {
                 done(result);
             }
-            // Free the result now, since this request stays reachable until its whole batch is done.
+            // Free the result now. This request stays reachable until all entries that were queued for the state
+            // machine together with its entry have been applied.
             result = null;
         }
     }

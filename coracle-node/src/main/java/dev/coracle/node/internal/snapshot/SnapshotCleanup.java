@@ -21,8 +21,9 @@ import org.jspecify.annotations.Nullable;
  * node's event loop.
  *
  * <p>Invariant: the Raft core sees an {@code InstallSnapshot} message only if its snapshot is in the store and is not
- * being deleted. Two transfers may store the same snapshot, so a deletion after the first message may remove the data
- * of the second. In that case the second message waits here until its data has been checked to exist.
+ * being deleted. This needs care when the same snapshot is received twice. If the core ignores the first message, the
+ * snapshot is deleted, although the second message needs the same data. So the second message waits here until a
+ * cleanup task has checked that the data still exists.
  */
 public final class SnapshotCleanup {
     private enum Presence {
@@ -45,8 +46,8 @@ public final class SnapshotCleanup {
     private final Set<EntryId> stored = new LinkedHashSet<>();
 
     /**
-     * The newest snapshot in use, or null if no purge is due. The next cleanup deletes surplus snapshots that are older
-     * than this one.
+     * The newest snapshot that the node relies on, or null if no old snapshots need deleting. The next cleanup deletes
+     * the snapshots older than this one, except for the number that the node is configured to keep.
      */
     private @Nullable EntryId purgeUpTo;
 
@@ -54,8 +55,8 @@ public final class SnapshotCleanup {
     private long discardedUpTo;
 
     /**
-     * The next {@code InstallSnapshot} message for the Raft core, or null. The next field tells whether its data is
-     * known to exist.
+     * The next {@code InstallSnapshot} message for the Raft core, or null. {@code presence} tells whether that
+     * snapshot's data is known to be in the store.
      */
     private Message.@Nullable InstallSnapshot waiting;
 
@@ -164,8 +165,9 @@ public final class SnapshotCleanup {
     }
 
     /**
-     * Finishes a cleanup. If an {@code InstallSnapshot} message was held back and its snapshot turns out to be deleted,
-     * the message is dropped. The leader then sends the snapshot again.
+     * Handles the result of a cleanup task. An {@code InstallSnapshot} message may be waiting for the task to check
+     * that its snapshot is still stored. If the snapshot is gone, the message is dropped, and the leader sends the
+     * snapshot again.
      */
     void finish(SnapshotWork.Cleaned result) {
         underWay = false;

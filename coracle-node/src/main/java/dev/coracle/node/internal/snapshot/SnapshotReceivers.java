@@ -8,9 +8,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the followers that were sent a snapshot, until they have caught up with the entries after it. If those entries
- * were compacted meanwhile, a follower would need another snapshot, possibly again and again. Used only by the node's
- * event loop.
+ * Tracks each follower that was sent a snapshot, until it has caught up with the log entries that follow the snapshot.
+ * If the leader compacted those entries meanwhile, the follower would need another snapshot, possibly again and again.
+ * Used only by the node's event loop.
  */
 final class SnapshotReceivers {
     /** A follower counts as stalled if its lag has not shrunk for this many election timeouts. */
@@ -52,8 +52,10 @@ final class SnapshotReceivers {
     }
 
     /**
-     * Updates the progress of each tracked follower. A follower is no longer tracked if it has left the cluster, if its
-     * transfer failed, or if it has installed the snapshot and needs no entry before {@code caughtUp}.
+     * Updates the progress of each follower that was sent a snapshot. A follower is no longer tracked once it has left
+     * the cluster, its snapshot transfer has failed, or it has caught up.
+     *
+     * @param caughtUp a follower has caught up if it has installed the snapshot and needs no entry before this index
      */
     void update(Status status, long caughtUp) {
         receivers.entrySet().removeIf(each -> {
@@ -70,11 +72,11 @@ final class SnapshotReceivers {
     /** Updates one follower's progress, and returns whether the follower must still be tracked. */
     private boolean updateReceiver(Receiver receiver, Status.PeerProgress peer, long commit, long caughtUp) {
         boolean installed = peer.match() >= receiver.snapshot;
-        // Until the snapshot is installed, the follower needs the log from its next index. That is just after the
-        // snapshot, or after the follower's own last entry if the transfer failed.
+        // Until the follower has installed the snapshot, the first entry that it needs is peer.next(). That entry
+        // follows the snapshot. If the snapshot transfer failed, it follows the follower's last entry instead.
         receiver.needed = installed ? peer.match() + 1 : peer.next();
-        // A running transfer never counts as stalled, however long it takes. The transport cancels one that makes no
-        // progress.
+        // A follower never counts as stalled while its snapshot is being sent, however long that takes. The transport
+        // cancels a snapshot transfer that makes no progress.
         long lag = peer.pendingSnapshot() > 0 ? Long.MAX_VALUE : commit - receiver.needed;
         if (lag < receiver.minLag || peer.pendingSnapshot() > 0) {
             receiver.minLag = lag;

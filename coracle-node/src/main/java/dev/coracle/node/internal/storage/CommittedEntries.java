@@ -40,8 +40,8 @@ public final class CommittedEntries {
 
     /**
      * Tells whether a message is an {@code InstallSnapshot} that must be dropped, because a committed configuration
-     * change is still waiting here. The Raft core would adopt the snapshot's configuration at once, and later apply the
-     * older change on top of it. The leader sends the snapshot again.
+     * change has not been applied yet. Otherwise the Raft core would adopt the snapshot's configuration at once, and
+     * later apply the older change on top of it. Dropping is safe, since the leader sends the snapshot again.
      */
     public boolean wouldBeOvertakenBy(Message message) {
         return message instanceof Message.InstallSnapshot && !waiting.isEmpty();

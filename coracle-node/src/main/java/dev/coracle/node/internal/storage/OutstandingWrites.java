@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * disk. Used only by the node's event loop.
  *
  * <p>A write that only advances the commit index is postponed, since a stored commit index merely speeds up a restart.
- * It is submitted with the next write, or at the next tick. It also accompanies a snapshot's metadata, because a
- * snapshot must never be ahead of the stored commit index.
+ * The postponed index is submitted with the next write, or at the next tick. It is also submitted with a snapshot's
+ * metadata, because a snapshot must never be ahead of the stored commit index.
  */
 public final class OutstandingWrites {
     private final SpscAtomicArrayQueue<WriteWork> writes;
@@ -43,8 +43,8 @@ public final class OutstandingWrites {
     private @Nullable HardState postponed;
 
     /**
-     * Whether all finished writes have also been synced. A write is not synced if no message, such as an
-     * acknowledgement, is waiting for it.
+     * Whether all finished writes have also been synced. The storage writer may skip the sync after an append if no
+     * message, such as an acknowledgement, is waiting for that append to become durable.
      */
     private boolean allDurable = true;
 
@@ -52,8 +52,9 @@ public final class OutstandingWrites {
     private long durableCommit;
 
     /**
-     * Whether a hard state has been written since this node started. The next field tells whether any hard state is
-     * durable; until then, the node would look like a new one after a restart.
+     * Whether a hard state has been written since this node started. {@code stateDurable} tells whether any hard state,
+     * from this run or an earlier one, is durable. Without a durable hard state, the node would look like a new node
+     * after a restart.
      */
     private boolean stateWritten;
 
@@ -67,8 +68,8 @@ public final class OutstandingWrites {
         this.state = recovered;
         this.stateDurable = !recovered.isEmpty();
         this.durableCommit = storedCommit;
-        // Recovery may have raised the commit index above the one on disk. Remember to write the higher one, since a
-        // snapshot or a configuration change may come to rely on it.
+        // Recovery may have raised the commit index above the value on disk. If so, schedule a write of the raised
+        // index, since a snapshot or a configuration change may later need it to be on disk.
         this.postponed = recovered.commit() > storedCommit ? recovered : null;
         this.writes = channels.writes();
         this.written = channels.written();
@@ -107,8 +108,10 @@ public final class OutstandingWrites {
     }
 
     /**
-     * Postpones a write that changes nothing but the commit index, and returns whether it did. The caller then treats
-     * the write as finished. A write with messages attached is postponed only if all earlier writes are durable.
+     * Postpones a write if it changes nothing but the commit index. The Raft core may have attached messages to the
+     * write, to be sent once it is durable. Such a write is postponed only if all earlier writes are durable.
+     *
+     * @return true if the write was postponed; the caller then treats it as finished
      */
     public boolean maybePostpone(Message.StorageAppend append) {
         HardState next = append.hardState();

@@ -94,8 +94,8 @@ public final class StorageWriter extends NodeAgent {
                 Message.StorageAppend message = append.message();
                 write(message);
                 bytes += size(message.entries());
-                // Sync only for a snapshot, or if messages such as acknowledgements are waiting for this write (thesis
-                // §10.2.1).
+                // Sync only if this write contains a snapshot, or if messages such as acknowledgements are waiting for
+                // it to become durable (thesis §10.2.1).
                 mustSync |=
                         !message.responses().isEmpty() || !message.snapshot().isEmpty();
             } else if (next instanceof WriteWork.Record record) {
@@ -174,8 +174,8 @@ public final class StorageWriter extends NodeAgent {
     }
 
     /**
-     * Lets the log store delete the entries that a snapshot from the leader has replaced. After this node's own
-     * snapshots, the event loop decides what to delete.
+     * If a finished write installed a snapshot from the leader, lets the log store delete the entries that the snapshot
+     * replaced. For snapshots that this node takes itself, the event loop decides what to delete.
      */
     private void release(WriteWork done) throws StorageException {
         if (done instanceof WriteWork.Append append

@@ -20,7 +20,8 @@ public sealed interface WriteWork {
     record Record(SnapshotMetadata snapshot, HardState state) implements WriteWork {}
 
     /**
-     * A write of the commit index that must be synced. A committed configuration change takes effect only after that.
+     * A write of the commit index that must be synced. A committed configuration change takes effect only after such a
+     * write has made its commit durable.
      */
     record Commit(HardState state) implements WriteWork {}
 }
