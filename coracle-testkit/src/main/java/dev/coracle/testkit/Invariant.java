@@ -15,7 +15,10 @@ public enum Invariant {
     DURABLE_BEFORE_SAID,
     /** An entry counts as committed only when the disks of a majority would keep it through a power cut. */
     DURABLE_BEFORE_COMMITTED,
-    /** Entries with the same index and term are identical on all members, and so are the terms before them (§5.3). */
+    /**
+     * If two logs have an entry with the same index and term, those entries are identical. The earlier entries of the
+     * two logs then have the same terms too (§5.3).
+     */
     LOG_MATCHING,
     /** A leader has every committed entry (§5.4). */
     LEADER_COMPLETENESS,
@@ -41,8 +44,8 @@ public enum Invariant {
     /** No member finds one of its own invariants broken. */
     OWN_INVARIANTS,
     /**
-     * A member that was started on a copy of another data directory must stop. This is required only if some running
-     * member has seen the original directory in use after the copy was made.
+     * If a data directory is copied and the original stays in use, a member that is started on the copy must stop. This
+     * is required only if some running member has seen the original in use after the copy was made.
      */
     COPIES_REFUSED,
     /** No member rejects its files as damaged unless a fault has damaged them. */
@@ -66,8 +69,8 @@ public enum Invariant {
     /** After a restart, a member's log has at most one configuration change after its commit index. */
     ONE_PENDING_CHANGE,
     /**
-     * The set of voters changes only if the entries committed so far are stored on each promoted member and on a
-     * majority of the new voters.
+     * The set of voters changes only when a majority of the new set stores all entries committed so far. Each member
+     * that the change promotes to voter must store them too.
      */
     NEW_VOTERS_STORE,
     /**
@@ -91,8 +94,9 @@ public enum Invariant {
      */
     EQUAL_STATES_VERIFY,
     /**
-     * No member has to apply an entry that needs a newer application version than the member runs. Also, at each entry
-     * all members agree on the minimum Coracle feature level, and that level is high enough for the entry's command.
+     * No member has to apply an entry that needs a newer application version than the member runs. The same holds for
+     * Coracle's own feature levels: at each log entry, all members agree on the cluster's minimum level, and the
+     * entry's command needs no higher one.
      */
     VERSIONS_SUFFICE,
     /**
@@ -101,8 +105,9 @@ public enum Invariant {
      */
     ONE_VALID_HOLD,
     /**
-     * Each holder of a lock gets a higher fencing token than the previous holder, whose conditional writes then fail.
-     * The only exception is a cluster that is restored on a host whose wall clock is behind.
+     * Each holder of a lock gets a higher fencing token than the previous holder. Writes that are conditional on the
+     * previous holder's lock then fail. Tokens may fall only if the cluster is restored on a host whose wall clock is
+     * behind.
      */
     TOKENS_RISE,
     /**

@@ -18,8 +18,8 @@ final class Chain<V> extends AbstractList<V> {
     private final int size;
     private final int hash;
     /**
-     * Caches the last {@code Prefix} whose {@code fits} returned true for this list. For a list that extends this one,
-     * {@code fits} then compares only the added elements.
+     * The last {@link Prefix} that this list was found to agree with, or null. {@link Prefix#fits} uses it to skip the
+     * elements that it has already compared.
      */
     private @Nullable Prefix<V> fitted;
 
@@ -106,8 +106,8 @@ final class Chain<V> extends AbstractList<V> {
     }
 
     /**
-     * A fixed list to compare chains with. {@code fits} returns true if either the chain or this list is a prefix of
-     * the other.
+     * A fixed list against which many {@link Chain} lists are compared. A {@code Chain} <em>fits</em> if it is a prefix
+     * of the fixed list, or the fixed list is a prefix of it.
      */
     static final class Prefix<V> {
         private final List<V> elements;

@@ -22,7 +22,7 @@ final class Configuration<S extends @Nullable Object> {
     final long[] placed;
     /** A bit set of the unanswered operations that the linearization includes so far. The last word is not zero. */
     final long[] used;
-    /** For each replica, the index of its first stale read that is not linearized yet. */
+    /** For each replica that answered stale reads, how many of those reads are linearized without a gap. */
     final int[] nextStaleReads;
 
     final S state;
@@ -36,8 +36,8 @@ final class Configuration<S extends @Nullable Object> {
     private final int hash;
 
     /**
-     * The search may reach this node from several parents. This is the lowest {@link #rank} among them, or -1 for a
-     * root of the search.
+     * The lowest {@link #rank} among the nodes from which the search has reached this node; -1 if the search started at
+     * this node.
      */
     int fromRank;
     /**
@@ -46,8 +46,8 @@ final class Configuration<S extends @Nullable Object> {
      */
     int stage;
     /**
-     * An earlier search node that is equal to this one but includes different unanswered operations; null if there is
-     * none.
+     * The previous search node that has the same answered operations and state as this one, but different unanswered
+     * operations; null if there is none.
      */
     @Nullable
     Configuration<S> earlierEqual;
@@ -80,8 +80,9 @@ final class Configuration<S extends @Nullable Object> {
     }
 
     /**
-     * Tells whether the unanswered operations that this search node includes are a subset of those in {@code other}, an
-     * equal node. If so, every continuation of {@code other} is possible from this node too.
+     * Tells whether this search node makes {@code other} redundant. The two nodes must have the same answered
+     * operations and state. Returns true if {@code other} has linearized every unanswered operation that this node has.
+     * Then every continuation of {@code other} is possible from this node too.
      */
     boolean dominates(Configuration<S> other) {
         return Bits.contains(other.used, used);

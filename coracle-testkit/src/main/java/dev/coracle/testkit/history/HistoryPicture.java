@@ -25,7 +25,7 @@ public final class HistoryPicture {
     private static final int ROW = 30;
     private static final int MARGIN = 16;
     private static final int TIME_ROWS = 3;
-    /** The width in pixels that is reserved for the last time label, which stands to the right of its line. */
+    /** The width in pixels that is kept free at the right edge of the picture, for the last label of the time axis. */
     private static final int LAST_TIME = 80;
 
     private static final String STYLE = """

@@ -71,8 +71,8 @@ public interface Model<S extends @Nullable Object, I, O extends @Nullable Object
     }
 
     /**
-     * Tells whether an operation can turn some other state into {@code state}. Called only for states from
-     * {@link #onlyIn}.
+     * Tells whether the operation {@code input} can lead from a different state to {@code state}. Returning true is
+     * always correct. The checker asks only about states that {@link #onlyIn} has returned.
      */
     default boolean mayMake(I input, S state) {
         return true;

@@ -16,25 +16,28 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Searches for a linearization of a history. It must contain all answered operations (<em>required</em>
- * {@link Effect}s), and may contain unanswered (<em>optional</em>) ones. Each operation must give the output that its
- * client saw, and must come after all operations that had returned when it was called. The algorithm is that of Wing
- * and Gong (1993) with the memoization of Lowe (2017): each search node, a {@link Configuration}, is examined once.
+ * Searches for a linearization of a history: an order of its operations that explains their outputs. The order must
+ * contain all answered operations (<em>required</em> {@link Effect}s), and may contain unanswered (<em>optional</em>)
+ * ones. Each operation must give the output that its client saw, and must come after all operations that had returned
+ * when it was called. The algorithm is that of Wing and Gong (1993) with the memoization of Lowe (2017): each search
+ * node, a {@link Configuration}, is examined once.
  *
  * <p>These rules keep the search short:
  *
  * <ul>
- * <li>The required effect that ended first is placed next; its index is the configuration's <em>rank</em>. Other
- * effects go before it only when it needs them. Every order can be built from such steps.
- * <li>A read that may come next and gives its output is placed at once, because any order that has it later stays valid
- * with the read moved here.
- * <li>Optional effects are tried last. Among those with equal inputs, only the one called first is tried. A
- * configuration is skipped if an equal one has used only a subset of its optional effects.
- * <li>The configuration with the highest rank is continued first, and among those the one found first.
+ * <li>Each step aims to append the remaining answered operation that ended first. The index of that operation is the
+ * node's <em>rank</em>. Other operations are put before it only if it needs them. Every order can be built from such
+ * steps.
+ * <li>A read is appended at once if it may come next and the current state explains its output. This loses nothing: any
+ * valid order that has the read later stays valid with the read moved here.
+ * <li>Unanswered operations are tried last. Among those with equal inputs, only the one called first is tried. A node
+ * is skipped if an earlier node has the same answered operations and state, and only a subset of its unanswered
+ * operations.
+ * <li>The node with the highest rank is continued first. Among nodes of equal rank, the one found first is continued.
  * </ul>
  *
- * <p>A stale read may be placed before its call. It must still come before its return, and after those reads of the
- * same replica that had returned when it was called.
+ * <p>A stale read, which a replica may answer from an old state, may be placed before its call. It must still come
+ * before its return, and after those reads of the same replica that had returned when it was called.
  */
 final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     /** How a search ended. */
@@ -64,8 +67,8 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     /** For each state, the indexes of the answered operations whose output is possible only in that state. */
     private final Map<S, int[]> needing = new HashMap<>();
     /**
-     * For each state in {@link #needing}, the operations that can produce it. An unanswered operation is stored as
-     * {@code ~index}.
+     * For each state that is a key of {@link #needing}, the indexes of the operations that can lead to that state. The
+     * index of an unanswered operation is stored as {@code ~index}.
      */
     private final Map<S, int[]> making = new HashMap<>();
     /**
@@ -79,7 +82,7 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     private final boolean[] isRead;
     /** For each replica, the indexes of its stale reads, sorted by their end times. */
     private final int[][] replicas;
-    /** For each replica and each of its stale reads, the earliest call time among that read and the later ones. */
+    /** Element [r][i] is the earliest call time among the stale reads {@code replicas[r][i]} and later. */
     private final long[][] lowestReadCall;
     /** For each unanswered operation, the index of the previous unanswered operation with an equal input, or -1. */
     private final int[] previousWithEqualInput;
@@ -226,8 +229,9 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     }
 
     /**
-     * Expands a search node by one of three stages, and queues it again if stages remain. The stages try the pending
-     * answered operation that ended first, then the other answered operations, and then the unanswered ones.
+     * Tries to extend the search node {@code from} by another operation. Each node passes through three stages, one per
+     * call, and is queued again between them. Stage one tries the remaining answered operation that ended first. Stage
+     * two tries the other answered operations. Stage three tries the unanswered ones.
      */
     private void follow(Configuration<S> from) {
         int stage = from.stage++;
@@ -286,8 +290,8 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     }
 
     /**
-     * Tells whether the operation {@code placed} may change the model's state without leading to a dead end. That is so
-     * if no remaining operation needs the current state, or if a remaining operation can produce that state again.
+     * Tells whether the operation {@code placed} may change the state of {@code from}. The change is a dead end if a
+     * remaining operation can give its output only in that state, and no remaining operation can bring the state back.
      */
     private boolean mayBeLeft(Configuration<S> from, int placed) {
         return !hasAnother(needing.getOrDefault(from.state, NONE), from, placed)
@@ -295,8 +299,8 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     }
 
     /**
-     * Tells whether any of {@code effects}, other than {@code placed}, is not linearized yet. Scans backwards, because
-     * that is likeliest for the last ones.
+     * Tells whether {@code effects} has an operation other than {@code placed} that {@code from} has not linearized
+     * yet. Scans backwards, because late operations are the most likely to remain.
      */
     private boolean hasAnother(int[] effects, Configuration<S> from, int placed) {
         for (int at = effects.length - 1; at >= 0; at--) {
@@ -333,7 +337,7 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
             }
         }
         found.earlierEqual = earlierEqual;
-        // If an equal configuration is already in the map, that one stays the key, and only the value is replaced.
+        // If the map already has an equal key, put() keeps that key. The value is always the newest equal node.
         visited.put(found, found);
         configurations++;
         waiting.get(found.rank).add(found);
@@ -344,8 +348,9 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     }
 
     /**
-     * Returns the answered operations that may be linearized next, given that the first remaining one has the index
-     * {@code rank}. These are the operations that were called before that one ended, except stale reads.
+     * Returns the indexes of the answered operations that may be linearized next, if {@code rank} is the index of the
+     * first one that remains. An operation qualifies if it was called before operation {@code rank} ended, and is not a
+     * stale read.
      */
     private int[] mayComeNext(int rank) {
         int[] known = mayComeNext[rank];
@@ -505,16 +510,17 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     }
 
     /**
-     * Returns every model state that the search saw up to and including the step that linearized operation number
-     * {@code rank}. The set is complete only if the search was exhaustive, or failed at a later operation.
+     * Returns every model state that the search reached before or while it linearized the answered operation with the
+     * index {@code rank}. Reachable states may be missing, unless the search was exhaustive or failed at a later
+     * operation.
      */
     Set<S> statesUntil(int rank) {
         return states(configuration -> configuration.fromRank <= rank);
     }
 
     /**
-     * Returns the model states that the search reached just after it had linearized the answered operations up to index
-     * {@code rank}.
+     * Returns the model states that the search reached at the moment when all answered operations with the indexes 0 to
+     * {@code rank} had been linearized.
      */
     Set<S> statesAt(int rank) {
         return states(configuration -> configuration.fromRank <= rank && configuration.rank > rank);

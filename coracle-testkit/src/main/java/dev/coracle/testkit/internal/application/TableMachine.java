@@ -83,7 +83,7 @@ final class TableMachine<C, R extends @Nullable Object> implements DiskStateMach
             try {
                 open.flush(machine.save(), all.compacts());
             } catch (IOException e) {
-                // The state is still in memory, and the next flush writes it.
+                // A failed flush loses nothing: the state is still in memory, and the next flush writes it.
             }
         }
         return result;

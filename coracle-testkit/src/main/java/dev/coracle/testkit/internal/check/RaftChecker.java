@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RaftChecker {
     /**
-     * How many recent sets of voters are remembered. A leader may commit by the configuration before or after the
-     * newest one that this checker has seen.
+     * How many recent sets of voters are remembered. One is not enough: a leader may count its majority in the
+     * configuration just before or just after the newest one that this checker has seen.
      */
     private static final int CONFIGURATIONS = 3;
 
@@ -63,8 +63,8 @@ public final class RaftChecker {
     }
 
     /**
-     * Records the initial voters. Each starts with one log entry per voter, and these entries count as committed
-     * without replication.
+     * Records the initial voters of the cluster. With n such voters, each of their logs begins with n entries, which
+     * count as committed without replication.
      */
     public void onFirstVoters(Set<Long> voters) {
         if (configurations.isEmpty()) {
@@ -156,8 +156,8 @@ public final class RaftChecker {
                             + ", and its disk held " + before.currentTerm() + " and " + before.vote());
         }
         if (now.contradicts(before) && !isCommitted(before, now.baseIndex())) {
-            // Not data loss: a snapshot from the leader replaced these uncommitted entries. That write was not synced,
-            // but happened to survive.
+            // Not data loss: the missing entries were uncommitted, and a snapshot from the leader replaced them. The
+            // replacement had not been synced before the restart, but happened to survive.
             return;
         }
         for (long index = Math.max(before.baseIndex(), now.baseIndex()) + 1; index <= before.lastIndex(); index++) {
@@ -165,8 +165,8 @@ public final class RaftChecker {
                 continue;
             }
             if (!isCommitted(before, index) && now.term(index) > before.term(index)) {
-                // Not data loss: a later leader overwrote these uncommitted entries. That write was not synced, but
-                // happened to survive.
+                // Not data loss: the missing entries were uncommitted, and a later leader overwrote them. The new
+                // entries had not been synced before the restart, but happened to survive.
                 return;
             }
             violations.report(
@@ -198,8 +198,8 @@ public final class RaftChecker {
     }
 
     /**
-     * Checks that each snapshot file of a member equals the file of that name on other members. Names in {@code seen}
-     * are skipped.
+     * Checks that each snapshot file of member {@code id} has the same content as the files of the same name on other
+     * members. Skips the file names in {@code seen}, and adds the checked names to that set.
      */
     public void onSnapshots(long id, SimDisk disk, Path directory, Set<String> seen) {
         if (!copied.isEmpty()) {
@@ -254,9 +254,10 @@ public final class RaftChecker {
     }
 
     /**
-     * Tells whether a leader of a term after {@code term} has overwritten the end of a log. The member may then still
-     * acknowledge the overwritten entries to the old leader. That is safe: the new leader lacks these entries, so this
-     * member did not vote for it, and the majority that did keeps the old leader from committing them.
+     * Tells whether a member's log ends with an entry from a term after {@code term}. If so, a newer leader may have
+     * overwritten entries that the member still acknowledges to the leader of {@code term}. Such a late acknowledgement
+     * is safe. The newer leader lacked those entries, so it was elected by a majority without this member. That
+     * majority keeps the old leader from committing the entries.
      */
     private static boolean isReplaced(DurableLog disk, long term) {
         return disk.term(disk.lastIndex()) > term;
@@ -338,8 +339,8 @@ public final class RaftChecker {
      * @param configuration the leader's current configuration; it may have used the previous one to commit
      */
     public void onCommit(long id, long term, long index, ConfState configuration) {
-        // Record both voter sets of a joint configuration. The check below requires only the smallest majority among
-        // the recent voter sets.
+        // A joint configuration has outgoing and incoming voters, so record each set. The leader may have committed
+        // under any recent set, so this method demands only as many copies as the smallest of their majorities.
         onVoters(new TreeSet<>(configuration.votersOutgoing()));
         onVoters(new TreeSet<>(configuration.voters()));
         if (index <= committedUpTo || configurations.isEmpty() || !copied.isEmpty()) {

@@ -43,9 +43,9 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
             "writeTo must write the whole state and flush its own buffers, and restore must read all of it";
 
     /**
-     * The member that holds a state, and the snapshot from which that member built the state.
+     * Where a state came from: the member that holds it, and the snapshot that this member restored last.
      *
-     * @param restoredAfter the number of commands in the snapshot that the member restored last; -1 if it restored none
+     * @param restoredAfter the number of commands that the snapshot includes; -1 if the member restored no snapshot
      */
     private record Source(String member, long restoredAfter) {}
 
@@ -108,9 +108,10 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
     }
 
     /**
-     * Turns on two stricter checks. Each snapshot is serialized both when it is taken and when it is written, to detect
-     * changes in between. And an exception from {@code restore} counts as a violation. Both are off by default, because
-     * a hand-written test may count these calls or make them fail.
+     * Turns on two stricter checks. First, each snapshot is serialized an extra time when it is taken, to detect
+     * whether it changes before the member writes it. Second, an exception from {@code restore} counts as a violation.
+     * These checks are off by default, because a hand-written test may count the state machine's snapshots or make
+     * {@code restore} fail on purpose.
      */
     public void diagnoseSnapshots() {
         diagnosing = true;
@@ -127,7 +128,7 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
         return applied.size();
     }
 
-    /** Returns how often a member has restored a snapshot. */
+    /** Returns the total number of snapshots that the members have restored. */
     public long restored() {
         return restored;
     }
@@ -190,8 +191,8 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
     }
 
     /**
-     * Names the likely cause of a difference between two states. If both began from the same snapshot, only
-     * {@code apply} can be at fault.
+     * Names the likely reason why two members have different states. If they last restored the same snapshot, or none,
+     * only the state machine's {@code apply} can be at fault.
      */
     private String blame(Source one, Source other) {
         if (one.restoredAfter == other.restoredAfter) {
@@ -313,8 +314,8 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
         }
 
         /**
-         * Restores the state machine from bytes that are already in memory, so that a disk error is not blamed on the
-         * machine.
+         * Restores the state machine from a snapshot's bytes. The bytes are already in memory, so any exception comes
+         * from the state machine and not from the disk.
          */
         private void restoreMachine(byte[] state) throws IOException {
             try {

@@ -197,8 +197,9 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
     }
 
     /**
-     * Starts a member that creates a new cluster. If a member on one of the hosts {@code companions} is already in a
-     * cluster, it joins that cluster instead. If its disk has data, it resumes from that data.
+     * Starts a member on {@code host} that founds a new cluster, with two exceptions. If its disk has data, the member
+     * resumes from that data. If one of the hosts {@code companions} already belongs to a cluster, the member joins
+     * that cluster.
      */
     public void startFounder(int host, List<Integer> companions) {
         raftChecker.onFirstVoters(Set.of(1L));
@@ -327,15 +328,16 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
     }
 
     /**
-     * Deletes the data directory of a running member, as an operator might by mistake. Then pauses the member for 20
-     * ms, so that its periodic check for missing log files is due before it acknowledges anything else.
+     * Deletes the data directory of a running member, as an operator might by mistake. A member checks periodically
+     * that its log files exist. This method pauses the member until that check is due, so that it notices the loss
+     * before it acknowledges anything else.
      */
     public void removeDirectory(int host) {
         MemberState state = state(host);
         RaftNode node = node(host);
         if (node != null) {
-            // Read the log into the safety checker before deleting it, because the member may still acknowledge entries
-            // that it has already synced.
+            // Let the RaftChecker read the log before the log is deleted. The member may still acknowledge entries that
+            // it has already synced, and the checker must know that they were durable.
             var unused = raftChecker.refreshed(node.id());
         }
         state.host.disk().remove(MemberFiles.DIRECTORY);
@@ -606,7 +608,7 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
         state(host).snapshots.clear();
     }
 
-    /** Returns how often a member has been started, over all hosts. */
+    /** Returns the total number of member starts on all hosts, including restarts. */
     public long starts() {
         return states.values().stream().mapToLong(state -> state.starts).sum();
     }

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Simulates the person who runs a cluster. The operator restarts members as their error messages advise, and removes
- * members that have lost their disks so that they can join under new ids. Before a fault destroys a disk or removes a
- * voter, it asks this class whether the cluster can survive that.
+ * members that have lost their disks so that they can join under new ids. Code that injects faults asks this class
+ * whether the cluster can survive the loss of a disk or the removal of a voter.
  */
 public final class Operator {
     private static final int MIN_VOTERS = 3;
@@ -36,10 +36,7 @@ public final class Operator {
 
     /** The operator's notes on the member of one host. */
     private static final class HostRecord {
-        /**
-         * The addresses of the other members that this member was given when it was last started in order to join the
-         * cluster.
-         */
+        /** The addresses that this member was configured with when it last started as a joining member. */
         List<String> given = List.of();
 
         /**
@@ -48,7 +45,7 @@ public final class Operator {
          */
         private boolean joins;
 
-        /** If this member has lost its disk, its old id. Reset to 0 when that id has been removed from the cluster. */
+        /** The id that this member had when it lost its disk, until the cluster has removed that id; otherwise 0. */
         private long lostId;
 
         /**
@@ -58,12 +55,12 @@ public final class Operator {
         private boolean replaces;
 
         /**
-         * If a fault has damaged this member's disk, the member's id; otherwise 0. Reset when the disk is replaced
-         * after a failed start.
+         * The member's id if a fault has damaged its disk; otherwise 0. Reset to 0 when the member has refused to start
+         * and the operator has replaced the disk.
          */
         private long damagedId;
 
-        /** Whether this member's cluster was replaced by a new one, so that the member is not restarted. */
+        /** Whether {@link Operator#repair} leaves this host down, because a new cluster has replaced its cluster. */
         private boolean retired;
     }
 
@@ -120,7 +117,8 @@ public final class Operator {
     private boolean isCaughtUp() {
         NodeView leader = leader();
         List<Member> members = members();
-        // A joint configuration tolerates fewer failed voters than the list of members suggests.
+        // A joint configuration does not count as caught up. It needs two majorities, so it may survive fewer failures
+        // than the number of members suggests.
         if (leader == null || members.isEmpty() || leader.configuration().isJoint()) {
             return false;
         }
@@ -157,8 +155,9 @@ public final class Operator {
     }
 
     /**
-     * Tells whether it is safe to remove or demote {@code count} voters. It is not while an earlier such change may be
-     * in progress, or while a disk is lost or damaged. The cluster could then lose its majority permanently.
+     * Tells whether it is safe to remove or demote {@code count} voters. Returns false while an earlier removal or
+     * demotion may be in progress, or while a disk is lost or damaged. With fewer voters, the cluster could then lose
+     * its majority permanently.
      */
     public boolean canLoseVoters(int count) {
         NodeView leader = leader();
@@ -171,9 +170,9 @@ public final class Operator {
     }
 
     /**
-     * Tells whether a fault may request the removal or demotion of a voter. The cluster itself refuses such a request
-     * if too few other voters answer. But it cannot know that a running member's disk is damaged, so this returns false
-     * if any disk is.
+     * Tells whether a fault may ask the cluster to remove or demote a voter. Returns false if any member's disk is
+     * damaged, because the cluster cannot see such damage while the member runs. Unreachable voters do not matter here:
+     * the cluster itself refuses the request if too few voters answer.
      */
     public boolean mayAskForFewerVoters() {
         NodeView leader = leader();
@@ -204,14 +203,14 @@ public final class Operator {
     /** Records that member {@code id}, on the given host, has lost its disk. */
     public void onDiskLost(int host, long id) {
         hostRecords.get(host).lostId = id;
-        // If the cluster began with one member, that member must now join: with its original settings and an empty disk
-        // it would create a second cluster. Fault.EMPTY_FOUNDER tests that case.
+        // The founder of a one-member cluster must restart as a joining member. With its original settings and an empty
+        // disk, it would create a second cluster. Fault.EMPTY_FOUNDER tests that mistake.
         hostRecords.get(host).joins |= firstHosts == 1;
     }
 
     /**
-     * Makes a member that lost its disk join as a new member at its next start. If {@code replaces} is true, it asks to
-     * replace its old id.
+     * Makes a member that lost its disk join under a new id at its next start. If {@code replaces} is true, its join
+     * request also asks the cluster to remove its old id.
      */
     public void rejoinAtOnce(int host, boolean replaces) {
         hostRecords.get(host).joins = true;
@@ -224,7 +223,8 @@ public final class Operator {
     }
 
     /**
-     * Records that the cluster is replaced by a new one on this host, so that {@link #repair} restarts no other host.
+     * Records that the old cluster is given up, and that a new cluster starts on {@code host}. From now on,
+     * {@link #repair} does not restart the other existing hosts.
      */
     public void retireAllBut(int host) {
         for (int other = 0; other < hostRecords.size(); other++) {
@@ -271,9 +271,9 @@ public final class Operator {
     }
 
     /**
-     * Tells whether an initial member has moved to an address that some later member does not know. The initial member
-     * is configured only with the other initial members, so neither could find the other unless the operator supplies
-     * an address.
+     * Tells whether a running member that joined later was not given the current address of the initial member on host
+     * {@code first}. An initial member is configured only with the other initial members. So these two members cannot
+     * find each other unless the operator supplies an address.
      */
     private boolean isUnknownToAJoiner(int first) {
         return cluster.id(first) != 0

@@ -47,8 +47,9 @@ final class LeaderFaults {
     }
 
     /**
-     * Pauses a process. If it is the leader, this first sends it reads, so that it may acquire a leader lease. Near the
-     * end of the pause, the other members get new writes, and more reads are queued at the paused process.
+     * Pauses the member on a host for a random time. If that member leads, it first gets reads, so that it may acquire
+     * a leader lease. Near the end of a leader's pause, clients write at its successor, and send reads that wait for
+     * the paused member to wake.
      */
     void freeze(int host, SplittableRandom random) {
         boolean leads = host == cluster.leader();
@@ -132,9 +133,9 @@ final class LeaderFaults {
     }
 
     /**
-     * Cuts all links towards a leader while clients send it requests. Its own messages still get out, so the other
-     * members may commit those requests. The links are repaired when the old leader is so far behind that it needs a
-     * snapshot.
+     * Drops all messages to a leader while clients send it requests. The leader's own messages still get out, so the
+     * other members may commit those requests. A new leader then gets many more requests and takes a snapshot. When the
+     * network is repaired, the old leader is so far behind that it needs that snapshot.
      */
     void leaveBehind(int leader, SplittableRandom random) {
         network.deafen(leader);

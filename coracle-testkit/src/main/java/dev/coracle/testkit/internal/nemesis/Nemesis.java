@@ -42,8 +42,9 @@ public final class Nemesis {
             Fault.LOST_CHECKPOINT_FILE);
 
     /**
-     * On average, one in this many faults is followed by an {@link AvailabilityCheck}. The check is more frequent after
-     * a hanging state machine or a hanging or full disk, because such a member still answers messages.
+     * On average, one in this many faults is followed by an {@link AvailabilityCheck}. After a hanging state machine, a
+     * hanging disk or a full disk, the rate is one in two instead. These faults are harder for the cluster to notice,
+     * because the broken member still answers messages.
      */
     private static final int FAULTS_PER_TRIAL = 10;
 
@@ -183,11 +184,12 @@ public final class Nemesis {
     }
 
     /**
-     * Picks the next fault. The cluster is rarely healthy enough to survive the loss of a disk, so whenever it is,
-     * faults that destroy a disk are more likely.
+     * Picks the next fault. Faults that destroy a disk get an extra chance whenever the cluster could survive them,
+     * because it is rarely healthy enough for that.
      */
     private Fault nextFault() {
-        // An upgrade completes only while all members answer, which is most likely at the beginning of a run.
+        // Often begin the run with a rolling upgrade. An upgrade completes only while all members answer, which is most
+        // likely before other faults have happened.
         if (faultsDrawn == 1 && faults.contains(Fault.MIXED_VERSIONS) && faultRandom.nextBoolean()) {
             return Fault.MIXED_VERSIONS;
         }
@@ -356,8 +358,8 @@ public final class Nemesis {
                 yield cluster.onMember(host, "Raft.snapshot/0", Raft::snapshot) && members.join(1);
             }
             case SECOND_CLUSTER -> {
-                // If this is member 1, the other cluster's member may have the id 1 too. That simulates the cluster's
-                // first member being restarted without its data volume.
+                // This fault starts a second cluster at the host's address. If the host runs member 1, the second
+                // cluster's member may get the id 1 too, as if the founder had been restarted without its data.
                 boolean founder = cluster.id(host) == 1 && faultRandom.nextBoolean();
                 yield done.getOrDefault(fault, 0) < MAX_MOVES
                         && otherClusters.mayStart()
@@ -425,7 +427,10 @@ public final class Nemesis {
         }
     }
 
-    /** Keeps some hosts from storing entries, and requests a membership change while they are broken. */
+    /**
+     * Injects a fault at each of {@code hosts} that keeps it from storing entries. Meanwhile runs {@code change}, which
+     * requests a membership change. Returns false if no fault took place.
+     */
     private boolean changeWhileBroken(List<Integer> hosts, Runnable change) {
         List<Fault> causes = List.of(Fault.POWER, Fault.HANGING_DISK, Fault.ISOLATE);
         boolean broken = false;

@@ -292,8 +292,8 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
                 Gateway<Numbered<C>, Numbered<R>> gateway,
                 ClientSession<Numbered<C>, Numbered<R>> session,
                 int tryNumber) {
-            // Read the sequence number now: a paused member makes the call later, when the client may be at its next
-            // command.
+            // Read the session's sequence number now, not in the lambda below. If the member is paused, the lambda runs
+            // later, when the client may have moved on to its next command.
             long sequence = client.nextSequence;
             boolean first = !sent;
             boolean own = first && gateway.proposer().equals(client.opener);

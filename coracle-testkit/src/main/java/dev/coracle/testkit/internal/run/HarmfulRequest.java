@@ -30,7 +30,10 @@ import org.jspecify.annotations.Nullable;
  * may rightly send the request to the next one.
  */
 final class HarmfulRequest<C, R extends @Nullable Object> {
-    /** The timeout of the harmful request: long enough for a client to give up on two members and reach a third. */
+    /**
+     * The timeout of the harmful request. It is long enough for a client to try three members in turn, so that the run
+     * notices if the client carries the request from member to member.
+     */
     private static final Duration TIMEOUT = Duration.ofMillis(2_500);
 
     /**
@@ -96,7 +99,7 @@ final class HarmfulRequest<C, R extends @Nullable Object> {
             boolean hangs = random.nextInt(3) > 0;
             members.forEach(member -> member.allowHarm(() -> {
                 if (PINNING_CALLS.stream().noneMatch(member::wasCalled)) {
-                    // This is a regular snapshot, which the harmful request did not cause.
+                    // No backup or verification request has reached this member, so this is a routine snapshot.
                     return;
                 }
                 if (!hangs) {
@@ -106,7 +109,7 @@ final class HarmfulRequest<C, R extends @Nullable Object> {
             }));
             pin();
             if (random.nextBoolean()) {
-                // Simulate an operator who repeats the request.
+                // Simulate an operator who asks for a backup or a verification a second time.
                 pin();
             }
         }
@@ -133,7 +136,7 @@ final class HarmfulRequest<C, R extends @Nullable Object> {
         processes.runUntil(() -> !hung.isEmpty(), TIMEOUT);
         CompletableFuture<?> behind = client.query(application.emptyQuery(host -> {}), TIMEOUT);
         if (random.nextBoolean()) {
-            // Also test a change of leader that happens before the blocked member has noticed that its query hangs.
+            // Sometimes change the leader now, before the member that runs the query has noticed that it hangs.
             long term = Objects.requireNonNull(cluster.node(leader)).view().term();
             cluster.onMember(leader, "Raft.stepDown/1", raft -> raft.stepDown(term));
         }

@@ -46,17 +46,17 @@ import java.util.function.Supplier;
  */
 public final class StoreRun implements SeedRun {
     /**
-     * Clients accept a restored cluster only if its term is higher than the old cluster's. A cluster's first term is
-     * its start time in milliseconds, and each election adds one. So the restored cluster must start at least this much
-     * later by the wall clock.
+     * How much later than the old cluster, by the wall clock, a restored cluster must start for existing clients to be
+     * sure to accept it. Clients accept it only if its term is higher than the old cluster's. A cluster's first term is
+     * its start time in milliseconds, and this margin covers the terms that elections have added since.
      */
     private static final long CALENDAR_MARGIN_MILLIS = 1_000;
 
     private static final Duration FAULTY_TIME = Duration.ofSeconds(3);
 
     /**
-     * The lease TTLs from which a seed chooses. The shortest is about an election long, and the longest outlasts most
-     * faults.
+     * The lease TTLs, of which each run picks one. The shortest lasts about as long as a leader election, and the
+     * longest outlasts most faults.
      */
     private static final List<Duration> TTLS =
             List.of(Duration.ofMillis(250), Duration.ofMillis(400), Duration.ofMillis(800));
@@ -88,8 +88,8 @@ public final class StoreRun implements SeedRun {
     private int operations;
 
     /**
-     * The highest wall-clock time at which any cluster of this run was created or restored. Each time is read on that
-     * cluster's first host.
+     * The latest wall-clock time at which a cluster of this run was created or restored, by the clock of the host on
+     * which that happened.
      */
     private long beginningMillis;
 
@@ -198,8 +198,8 @@ public final class StoreRun implements SeedRun {
         users.finish();
         steps.recover(processes.time().plus(Timing.RECOVERY_LIMIT).toNanos());
         if (nemesis.done().containsKey(Fault.EMPTY_DISK)) {
-            // An initial member that restarts with an empty disk and a changed list of members forms a second cluster.
-            // A client that the original cluster has never answered may have attached itself to the second one.
+            // This fault can create a second cluster: an initial member restarts with an empty disk and a changed list
+            // of members. A client that has never had an answer may have connected to that second cluster.
             storeProcesses.killUnanswered();
         }
         storeProcesses.connected().stream().limit(1).forEach(storeProcesses::kill);
@@ -214,9 +214,9 @@ public final class StoreRun implements SeedRun {
     }
 
     /**
-     * Checks that the lock keys of dead processes disappear within two TTLs: one for the lease to run out, and one that
-     * a new leader waits before it expires leases. The wait starts again if the leader changed or the cluster was not
-     * healthy.
+     * Checks that the lock keys of dead processes disappear within twice the lease TTL. A lease runs out after one TTL,
+     * and a new leader waits another TTL before it expires leases. The time limit starts again if the leader changed or
+     * the cluster was not healthy.
      */
     private void requireDeadHoldersGone() {
         Duration limit = ttl.multipliedBy(2).plus(EXPIRY_SLACK);
@@ -293,8 +293,8 @@ public final class StoreRun implements SeedRun {
     }
 
     /**
-     * Sends a write for an {@link AvailabilityCheck}. A store does not reveal the write's index, so {@code done} gets
-     * the commit index from before the write.
+     * Sends a write for an {@link AvailabilityCheck}, and calls {@code done} when it has succeeded. A store does not
+     * reveal the log index of a write, so {@code done} gets the leader's commit index from before the write instead.
      */
     private void write(int host, LongConsumer done) {
         NodeView leader = operator.leader();

@@ -41,13 +41,10 @@ final class Holds {
         }
     }
 
-    /** The log index of a lease's latest grant or renewal, and the time at which it was first seen to be applied. */
+    /** A lease's latest grant or renewal: its log index, and the time at which this class first saw it applied. */
     private record Renewal(long index, long appliedNanos) {}
 
-    /**
-     * The earliest time at which a lease may expire, and the log index of the renewal from which that time was
-     * computed.
-     */
+    /** A lease must not expire before the time {@code nanos}, because of its renewal at the log index {@code index}. */
     private record End(long index, long nanos) {}
 
     private final UserContext context;
@@ -64,8 +61,8 @@ final class Holds {
     private final Map<String, AcquiredHold> lastWriters = new HashMap<>();
 
     /**
-     * The keys written since the cluster was created or last restored. A lock with an older key is checked only for the
-     * order of its fencing tokens, not for mutual exclusion.
+     * The keys written since the cluster was created or last restored. If a lock holder's key is not in this set, only
+     * the holder's fencing token is checked, and mutual exclusion is not.
      */
     private final Set<ByteString> ownKeys = new HashSet<>();
 
@@ -112,8 +109,9 @@ final class Holds {
     }
 
     /**
-     * Simulates a write to the resource that a lock protects, with the holder's fencing token, even if the holder has
-     * lost the lock. It is a violation if the token is too low although no later holder has taken the lock.
+     * Simulates a holder's write to the resource that its lock protects. The holder may have lost the lock by now. The
+     * resource accepts the write only from its last writer, or with a higher fencing token than that writer's. A
+     * refusal is a violation, unless the last writer may have acquired the lock after this holder.
      */
     void write(AcquiredHold held) {
         AcquiredHold last = lastWriters.get(held.lock);
@@ -170,7 +168,8 @@ final class Holds {
         if (command instanceof Request.Renew renew && leases.containsKey(renew.id())) {
             LeaseState lease = state.lease(renew.id());
             long endNanos = context.nowNanos() + Users.Rules.shortestNanos(Duration.ofMillis(lease.ttlMillis()));
-            // Keep the renewal with the highest index, because a recovered cluster applies old renewals again.
+            // Keep the renewal with the highest log index. A cluster that was recovered from an older state applies old
+            // renewals again, and those must not extend the lease's earliest end.
             earliestEnds.merge(
                     renew.id(), new End(lease.stamp(), endNanos), (old, next) -> next.index > old.index ? next : old);
         } else if (command instanceof Request.Age age && exclusive) {
@@ -187,8 +186,8 @@ final class Holds {
     }
 
     /**
-     * Records that the cluster was restored to an older state. Fencing tokens must keep rising only if the new
-     * cluster's wall clock, in microseconds, is above all earlier tokens.
+     * Records that the cluster was restored to an older state at the wall-clock time {@code calendarMillis}. If that
+     * time, in microseconds, is not above all earlier fencing tokens, then tokens are no longer required to rise.
      */
     void onNewCluster(long calendarMillis) {
         ownKeys.clear();

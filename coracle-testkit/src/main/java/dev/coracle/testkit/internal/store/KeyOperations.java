@@ -20,7 +20,7 @@ import java.util.SplittableRandom;
 final class KeyOperations {
     private static final String EXPIRING = "expiring";
 
-    /** The range of the keys that clients write with a TTL, or with a lease created for that key. */
+    /** The key range of the map whose entries expire. Clients write each entry with a TTL or a lease of its own. */
     static final Span EXPIRING_SPAN = Span.prefix("map:" + EXPIRING + "/");
 
     /**

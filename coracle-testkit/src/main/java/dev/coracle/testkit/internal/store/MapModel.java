@@ -9,8 +9,8 @@ import dev.coracle.testkit.history.Model;
  */
 public final class MapModel implements Model<String, MapModel.Input, String> {
     /**
-     * The kinds of operations on a map. {@code putIfAbsent} is a REPLACE of an absent value, and {@code compute} is an
-     * APPEND.
+     * The kinds of operations on a map. A call of {@code putIfAbsent} is recorded as a REPLACE that expects no value. A
+     * call of {@code compute} is recorded as an APPEND, because the simulated clients use it to append text.
      */
     enum Kind {
         GET,

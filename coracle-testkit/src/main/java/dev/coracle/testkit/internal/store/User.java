@@ -30,8 +30,8 @@ final class User {
     final Journal journal;
 
     /**
-     * Identifies the cluster that was running when this operation began. It may since have been replaced by one
-     * restored from an older state.
+     * The cluster that was running when this operation began. Restoring the cluster to an older state begins a new
+     * generation, so this one may be outdated.
      */
     final Generation generation;
 

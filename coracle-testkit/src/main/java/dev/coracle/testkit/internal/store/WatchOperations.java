@@ -147,8 +147,8 @@ final class WatchOperations {
     }
 
     /**
-     * Checks the events that a map's listener receives. They carry no revision numbers, so this class tracks every
-     * recorded revision that is consistent with the events so far.
+     * Checks the events that a map's listener receives against the revisions in the {@link Journal}. The events carry
+     * no revision numbers, so this class keeps track of every revision that the listener may have reached.
      */
     private final class MapObserver extends Observer implements StoreMap.Listener<String> {
         private List<Integer> positions;

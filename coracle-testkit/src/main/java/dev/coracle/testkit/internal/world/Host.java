@@ -35,8 +35,8 @@ public final class Host {
     private int failingCheckpoints;
 
     /**
-     * If not null, the next power cut tears the last write to this file. If null, it keeps a random part of the
-     * unsynced writes.
+     * The file whose last write the next power cut leaves incomplete. If null, the next power cut keeps a random part
+     * of the unsynced writes instead.
      */
     private @Nullable Path torn;
 
@@ -127,8 +127,9 @@ public final class Host {
     }
 
     /**
-     * Returns the largest n such that {@code file} loses data if a power cut keeps only the first n unsynced changes.
-     * It compares file contents, because the last changes may only write zeros over zeros.
+     * Returns how many of the disk's unsynced changes a power cut can keep, oldest first, so that {@code file} just
+     * fails to be complete. This compares file contents, because dropping the last change is not always enough: it may
+     * only write zeros over zeros.
      */
     private int longestIncompletePrefix(Path file) {
         int kept = disk.unsynced();

@@ -202,7 +202,7 @@ public final class SimProcess {
 
     /** Ends this process and all its threads at once, as a kill or a power cut does. */
     void end() {
-        // Set this flag before unblocking a hung call, so that the call sends no reply when it returns.
+        // Set this flag before endHarm() unblocks a hanging state machine, so that the dead process sends no reply.
         ended = true;
         endHarm();
         agents.clear();
@@ -248,8 +248,9 @@ public final class SimProcess {
     }
 
     /**
-     * Schedules a delivery from the network to this process. After a pause, other actions may run before the queued
-     * deliveries. In a real process, too, the threads that read sockets need not be the first to wake.
+     * Schedules {@code action}, which delivers data from the network to this process. Deliveries wait while the process
+     * is paused. After the pause, other actions may run before them, because a real process need not read its sockets
+     * first when it wakes.
      */
     void arrives(long delayNanos, Runnable action) {
         events.after(delayNanos, () -> hear(action));
@@ -329,7 +330,7 @@ public final class SimProcess {
             plan++;
             long scheduled = plan;
             events.after(delay, () -> {
-                // Skip this step if it has since been rescheduled for an earlier time.
+                // Skip this call of turn() if it has since been replaced by an earlier one.
                 if (scheduled == plan) {
                     run(turn);
                 }
@@ -432,8 +433,8 @@ public final class SimProcess {
             try {
                 await(future);
             } catch (InterruptedException e) {
-                // Keep waiting in simulated time despite the interrupt. If this method returned now, the caller would
-                // really block on the future, and that would stop the whole simulation.
+                // Keep waiting in simulated time despite the interrupt. After this method, the caller blocks its real
+                // thread on the future. If the future were not done, the whole simulation would stop.
                 beforeWait(future);
                 Thread.currentThread().interrupt();
             }

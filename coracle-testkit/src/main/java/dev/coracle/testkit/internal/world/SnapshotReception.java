@@ -22,21 +22,21 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Controls how slowly a host receives snapshots, and with how much free disk space. The space can be limited to twice
- * the size of the state, which is the documented minimum. That limit applies only while a snapshot's first chunk is
- * written, because a member checks its free space then. It cannot apply all the time, because the log reserves more
- * space than any simulated state takes.
+ * Controls how slowly a host receives snapshots, and how much disk space it has for them. The space can be limited to
+ * twice the size of the state machine's state, which is the minimum that Coracle documents. The limit applies only
+ * while a snapshot's first chunk is written, because a member checks its free space then. A permanent limit would not
+ * work, because the Raft log alone reserves more space than any simulated state takes.
  */
 public final class SnapshotReception {
     private static final Path STATE = MemberFiles.DIRECTORY.resolve("state");
 
     /**
-     * Disk space allowed beyond twice the state's size, for a checkpoint's small metadata files. It is too little for
-     * another data file.
+     * Extra bytes that {@link #limitRoom} allows on top of twice the state's size. They are enough for a checkpoint's
+     * small metadata files, but not for another data file.
      */
     private static final int SLACK_BYTES = 400;
 
-    /** How long after the end of all faults a member may still lack the space to receive a snapshot. */
+    /** For this long after all faults have ended, a lack of space to receive a snapshot is not yet reported. */
     private static final long GRACE_NANOS = 100 * Timing.ELECTION_NANOS;
 
     private final EventQueue events;
@@ -83,8 +83,8 @@ public final class SnapshotReception {
     }
 
     /**
-     * Runs {@code kill} after the next snapshot is stored and before the log records it. {@link #limitRoom} must have
-     * been called.
+     * Runs {@code kill} when the member has stored its next received snapshot, but has not yet recorded that snapshot
+     * in its Raft log. Call {@link #limitRoom} first.
      */
     public void killAtNextStored(Runnable kill) {
         killAtNextStored = kill;
@@ -132,8 +132,9 @@ public final class SnapshotReception {
     }
 
     /**
-     * Called when a node has started. If its previous process stored a snapshot but was killed before recording it in
-     * the log, checks that the file has been deleted.
+     * Called when a Raft node has started on this host. The host's previous process may have been killed after it
+     * stored a snapshot file and before it recorded that file in its log. If so, checks that the new node has deleted
+     * the file.
      */
     void onNodeStarted(SimDisk disk) {
         Path file = unrecorded;
