@@ -23,8 +23,8 @@ public enum Fault {
     /** A host receives no messages from the other hosts, but they still receive its messages. */
     DEAF,
     /**
-     * The leader still gets client requests, but no messages from other members. This lasts until the others are so far
-     * ahead that it needs a snapshot.
+     * The leader still gets client requests, but no messages from other members. This lasts until the other members are
+     * so far ahead that the old leader needs a snapshot to catch up.
      */
     LEAVE_BEHIND,
     /** The network splits into two groups of hosts that cannot reach each other. */
@@ -145,8 +145,8 @@ public enum Fault {
     /** A firewall resets the connections of some or all hosts to a running leader, and refuses new connections. */
     REFUSALS,
     /**
-     * The next checkpoints (snapshots made of files) of a state machine throw, some when they are half written. This
-     * fault and the following ones need {@link Simulation#ofRegistersOnDisk}.
+     * A state machine throws during its next few attempts to write a checkpoint (a snapshot made of files), sometimes
+     * halfway through. This fault and all that are declared after it need {@link Simulation#ofRegistersOnDisk}.
      */
     FAILED_CHECKPOINT,
     /** A host loses its power while it takes or receives a checkpoint. */
@@ -169,8 +169,8 @@ public enum Fault {
     /** Reading one file of the leader's checkpoint fails for a while. */
     UNREADABLE_CHECKPOINT,
     /**
-     * The leader changes during a slow transfer of a checkpoint. From then on, the receiver has disk space for only two
-     * copies of the state.
+     * The leader changes while it is slowly sending a checkpoint to a follower. From then on, that follower's disk has
+     * space for only two copies of the state machine's data.
      */
     NEW_LEADER_IN_TRANSFER
 }

@@ -104,8 +104,9 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
     }
 
     /**
-     * Starts a member that creates a new cluster. If a member on one of the hosts {@code companions} is already in a
-     * cluster, it joins that cluster instead. If its disk has data, it resumes from that data.
+     * Starts a member that creates a new cluster, with two exceptions. If the host's disk has data, the member resumes
+     * from that data. Otherwise, if a member on one of the hosts {@code companions} is already in a cluster, the new
+     * member joins that cluster.
      */
     public void startFounder(int host, List<Integer> companions) {
         cluster.startFounder(host, companions);
@@ -140,8 +141,9 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
     }
 
     /**
-     * Deletes the data directory of a running member, as an operator might by mistake. Then pauses the member for 20
-     * ms, so that its periodic check for missing log files is due before it acknowledges anything else.
+     * Deletes the data directory of a running member, as an operator might by mistake. A member checks periodically
+     * whether its log files still exist. This method pauses the member for 20 ms, so that the next such check is due
+     * before the member acknowledges anything else.
      */
     public void removeDirectory(int host) {
         cluster.removeDirectory(host);

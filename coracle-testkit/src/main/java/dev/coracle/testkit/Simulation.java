@@ -76,8 +76,8 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
      * quarter of the seeds start with in-memory state machines and switch to on-disk ones in a rolling upgrade.
      */
     public static Simulation<?, ?, ?> ofRegistersOnDisk() {
-        // Pad the commands to make the log large. A leader sends a follower its state only if that is smaller than the
-        // entries that the follower lacks.
+        // Pad the commands to make the log large, so that checkpoints get sent. A leader sends a follower a checkpoint
+        // only if the checkpoint is smaller than the log entries that the follower lacks.
         return new Simulation<>(
                 (seed, options) -> new WorkloadRun<>(new RegisterWorkload(500), seed, options, true),
                 EnumSet.allOf(Fault.class),
@@ -99,8 +99,8 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
 
     /**
      * Returns a simulation of a {@link dev.coracle.store.Store} cluster and of client processes that use its locks,
-     * elections, maps and counters. Faults are injected into the client processes too. To select those faults with
-     * {@link #only}, use its {@code operationNumbers} argument.
+     * elections, maps and counters. Faults are injected into the client processes too. Faults of client processes are
+     * numbered as client operations, so {@link #only} selects them through its {@code operationNumbers} argument.
      */
     public static Simulation<?, ?, ?> ofSharedStructures() {
         return new Simulation<>(StoreRun::new, EnumSet.allOf(Fault.class), 0, Plan.ALL, null);

@@ -38,8 +38,8 @@ public final class CheckResult<I, O extends @Nullable Object> {
 
     /**
      * Returns a linearization for each partition (see {@link Model#partition}) for which one was found. A stale read is
-     * listed at the point whose state it saw. An operation with an unknown outcome is listed only if the linearization
-     * needs it. A retried operation is listed once.
+     * listed where the state was the one that it read, which may be long before its call. An operation with an unknown
+     * outcome is listed only if the linearization needs it. A retried operation is listed once.
      */
     public Map<Object, List<Operation<I, O>>> orders() {
         return orders;

@@ -1,10 +1,11 @@
 package dev.coracle.testkit.history;
 
 /**
- * The model of a counter that starts at 0. Both operations output the counter's value after the operation, which
- * reveals an addition that was applied twice. Record retries of an addition under one session and sequence number with
- * {@link History#retry}. The addition must then be applied exactly once if an attempt was answered, and at most once
- * otherwise.
+ * The model of a counter that starts at 0. It has two operations, {@link #add} and {@link #read}. Each outputs the
+ * counter's value after the operation, so an addition that was applied twice is noticed.
+ *
+ * <p>If a client retries an addition with the same session and sequence number, record that with {@link History#retry}.
+ * The addition must then be applied exactly once if an attempt was answered, and at most once otherwise.
  */
 public final class Counter implements Model<Long, Counter.Input, Long> {
     /** An operation on a counter. */

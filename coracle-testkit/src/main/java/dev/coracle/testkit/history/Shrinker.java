@@ -11,17 +11,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reduces a non-linearizable history to a small part that is still not linearizable (see {@link WrongPart}). An
- * <em>optional</em> operation below is one that may take effect at any time after its call, or never. Each of these
- * reductions is kept only if a search proves that the remaining part has no linearization:
+ * Reduces a non-linearizable history to a small part that is still not linearizable (see {@link WrongPart}). It does so
+ * by making operations <em>optional</em>: such an operation may take effect at any time after its call, or never. There
+ * are three steps. The result of a step is kept only if a search proves that it has no linearization.
  *
  * <ol>
- * <li>End earlier. Operations that span the new end become optional.
- * <li>Begin later, from any state that the history can have reached by then. Operations that span the new beginning
- * become optional, because that state may include them. Stale reads that such a state answers are left out, because
- * they may have seen it.
- * <li>Make operations optional, first many at a time and then one at a time. A valid order of the whole would still be
- * valid, so this is safe for writes as well as for reads. Removing a write altogether would not be safe.
+ * <li>Cut off the end of the history. Operations that are in progress at the cut become optional.
+ * <li>Cut off the beginning. The rest may start from any state that the history can have reached at the cut. Operations
+ * that are in progress at the cut become optional, because the starting state may include them. A stale read is left
+ * out if a state from before the cut explains its output.
+ * <li>Make operations optional, first many at a time and then one at a time. This cannot make a linearizable history
+ * look wrong, because every valid order stays valid. Removing a write altogether could.
  * </ol>
  */
 final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> {
@@ -32,8 +32,8 @@ final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> 
     private final Model<S, I, O> model;
     private final Search<S, I, O> whole;
     /**
-     * The maximum number of search nodes for testing one reduction. A smaller result is not worth a much longer search
-     * than the whole history needed.
+     * The maximum number of search states for testing whether one smaller candidate is still non-linearizable.
+     * Shrinking is not worth a much longer search than the one that checked the whole history.
      */
     private final int configurationsPerTrial;
 
@@ -43,13 +43,12 @@ final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> 
     /** The search over the smallest part of the history that has been proved non-linearizable so far. */
     private Search<S, I, O> proof;
     /**
-     * The time at which the reduced history begins. Operations that ended by then are reflected in its starting states.
+     * The time at which the reduced history begins. The states from which it can start already include the effects of
+     * all operations that ended by this time.
      */
     private long since = Long.MIN_VALUE;
 
-    /**
-     * Creates a shrinker from the finished search {@code whole}, which must have proved the history non-linearizable.
-     */
+    /** Creates a shrinker. {@code whole} is a finished search that has proved the whole history non-linearizable. */
     Shrinker(Model<S, I, O> model, Search<S, I, O> whole) {
         this.model = model;
         this.whole = whole;
@@ -69,8 +68,9 @@ final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> 
     private void endEarlier() {
         int last = whole.required.size() - 1;
         Configuration<S> furthest = whole.furthest();
-        // Usually the history can be cut right after the operation at which the search got stuck. But the search may
-        // have given up there because of a later operation, so look for the end by binary search.
+        // Find the shortest prefix that is not linearizable. It usually ends with the first operation that the original
+        // search could not place, so try that first. But a later operation may be the real cause, so continue with a
+        // binary search.
         int low = furthest == null ? 0 : furthest.rank;
         for (int end = low; low < last; end = (low + last) / 2) {
             Search<S, I, O> prefix = until(end, configurationsPerTrial);
@@ -84,8 +84,8 @@ final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> 
     }
 
     /**
-     * Returns a search over the history up to the return of the answered operation with index {@code end}. Operations
-     * that are still in progress at that time count as unanswered.
+     * Returns a search over a prefix of the history. The prefix ends when the operation {@code whole.required.get(end)}
+     * returns. Operations that are still in progress at that time become optional.
      */
     private Search<S, I, O> until(int end, int configurations) {
         List<Effect<I, O>> options = Stream.concat(
@@ -97,8 +97,8 @@ final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> 
 
     /**
      * Shrinks the non-linearizable history by dropping as many of its first operations as possible. The rest must have
-     * no linearization from any state that the dropped operations can lead to. For those states, this first tries the
-     * ones that the original search visited, and then computes them exhaustively.
+     * no linearization from any state that the dropped operations can lead to. A first pass takes those states from the
+     * search that has already run. A second pass computes them exhaustively.
      */
     private void beginLater() {
         Search<S, I, O> all = proof;
@@ -144,8 +144,9 @@ final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> 
      * Tests whether the operations after index {@code before} are non-linearizable by themselves. If so, keeps them as
      * the smallest result so far.
      *
-     * @param until the states that can have occurred before the part
-     * @param starts the states in which the part can begin
+     * @param until the states that the history can have passed through before these operations; a stale read may see
+     *     any of them
+     * @param starts the states from which these operations can start
      */
     private boolean tryToBegin(Search<S, I, O> all, int before, Set<S> until, Set<S> starts) {
         long time = all.required.get(before).end;
@@ -246,12 +247,12 @@ final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> 
     }
 
     /**
-     * Describes the longest partial linearization, and why it cannot be extended. Empty if the model rejects all
-     * starting states.
+     * Describes the longest valid order of operations that the search found, and why the next operation does not fit.
+     * Returns an empty list if the model rejects all starting states.
      */
     private List<String> furthest() {
-        // Search again without pruning by Model.onlyIn. Pruning abandons a path before the operation that actually
-        // fails, and the report should show that operation.
+        // Search again, ignoring the hints of Model.onlyIn. With those hints, a search abandons an order before it
+        // reaches the operation with the wrong output. The report should show that operation.
         Search<S, I, O> shown =
                 new Search<>(withoutHints(), proof.required, proof.options, proof.starts, configurationsPerTrial);
         if (shown.run() == Search.Ending.LIMITED) {

@@ -7,13 +7,15 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A subset of a history's operations that is enough to show that the history is not linearizable. These operations have
- * no linearization from any state that was possible before them. That remains true even if each other operation that
- * had not ended by then takes effect at any time after its call, or never. So a write is left out only if it could not
+ * A subset of a history's operations that is enough to show that the history is not linearizable. No order of these
+ * operations explains their outputs, whichever of the possible states the part starts from.
+ *
+ * <p>The operations outside the part cannot explain those outputs either. Each one that had not ended when the part
+ * starts is allowed to take effect at any time after its call, or never. So a write is left out only if it could not
  * explain the outputs. All attempts of a retried operation are included.
  *
- * <p>The part is small: unless the reduction ran out of steps, none of its operations can be left out. It is not always
- * the smallest possible part.
+ * <p>The part is small: the checker leaves out operations until no more can be left out, or until it reaches its work
+ * limit. The result is not always the smallest possible part.
  *
  * @param <I> the type of the operations' inputs
  * @param <O> the type of the operations' outputs
@@ -57,8 +59,8 @@ public final class WrongPart<I, O extends @Nullable Object> {
     }
 
     /**
-     * Returns the time at which this part of the history begins. Operations that ended by then are reflected in its
-     * starting states.
+     * Returns the time at which this part of the history begins. The states from which the part can start already
+     * include the effects of all operations that ended by this time.
      */
     long since() {
         return since;
@@ -83,7 +85,8 @@ public final class WrongPart<I, O extends @Nullable Object> {
     }
 
     /**
-     * Describes the part, with a line for each operation that shows its client, its times, a timeline and its label.
+     * Describes this part with one line per operation. Each line shows the client, the times of the call and the end, a
+     * timeline, and a description of the operation.
      */
     @Override
     public String toString() {

@@ -57,8 +57,8 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
     private final Codec<Numbered<R>> results;
 
     /**
-     * Whether the validation before a proposal may refuse a command that was already applied, as a check for duplicate
-     * keys would.
+     * Whether command validation, which runs before a command is proposed, may refuse the retry of a command that was
+     * already applied. This imitates an application that rejects duplicate keys.
      */
     private final boolean refusesDuplicates;
 
@@ -108,8 +108,9 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Turns a client's action into a request with a unique number. If the host {@code asked} has a fault that makes
-     * application code throw, the request may be marked to throw on every member.
+     * Turns a client's action into a request with a unique number. {@code asked} is the host that will get the request.
+     * If a fault makes application code throw on that host, the request may be chosen to throw on every member, either
+     * when it is applied or when its result is encoded.
      */
     public Numbered<C> request(Workload.Action<C, R, S> action, Host asked) {
         int number = ++requests;
@@ -182,7 +183,8 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
     }
 
     private Numbered<C> decode(Host host, byte[] bytes) {
-        // Do not throw while applying: a member that cannot decode a committed command rightly stops.
+        // Inject no exception while the member applies entries. A member that cannot decode a committed command stops,
+        // and that would be correct behaviour.
         SimProcess process = host.process();
         if (process != null && !process.isApplying()) {
             maybeThrow(host);
@@ -192,8 +194,8 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
 
     private byte[] encode(Numbered<R> result) {
         if (unencodable.get(result.number())) {
-            // All members must throw the same exception, because the failure is recorded in the client's session, which
-            // is replicated state.
+            // Choose the exception by request number, so that all members throw the same one. The failure is recorded
+            // in the client's session, which is replicated state.
             throwSomething(result.number());
         }
         return results.encode(result);

@@ -29,9 +29,9 @@ import org.jspecify.annotations.Nullable;
  * Runs an application's {@link DiskStateMachine}s, which need real files, in a temporary directory.
  *
  * <p>The files stay outside of the simulation, because a storage engine's bytes differ from run to run and would change
- * a seed's timing. The member sees an in-memory state machine instead, whose snapshot holds only the number of applied
- * commands and a digest of the state. This class maps that number to a real checkpoint directory, created when a member
- * first took that snapshot.
+ * a seed's timing. So each on-disk state machine is wrapped to look like an in-memory one. A snapshot of the wrapper
+ * holds only the count of applied commands and a digest of the state. The state itself goes into a real checkpoint
+ * directory, created when the first member takes a snapshot at that count. A restore finds the directory by the count.
  */
 public final class RealFiles implements AutoCloseable {
     /** A checkpoint's directory, and the checksum that each of its files had when the checkpoint was taken. */

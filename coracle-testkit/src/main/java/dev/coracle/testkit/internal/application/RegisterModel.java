@@ -44,8 +44,9 @@ final class RegisterModel implements Model<String, Object, String> {
     }
 
     /**
-     * Prunes the linearizability search for keys that hold append-only lists. A state is possible only if it is a
-     * prefix or an extension of the longest list in {@code outputs}.
+     * Returns a test that lets the linearizability checker discard impossible states early. It applies to a key whose
+     * value is an append-only list. Each state of that key must be a prefix of the longest list in {@code outputs}, or
+     * must begin with that list.
      */
     @Override
     public Predicate<String> viable(List<String> outputs) {

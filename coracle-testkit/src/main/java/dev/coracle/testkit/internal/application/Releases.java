@@ -15,13 +15,14 @@ import java.util.Map;
  */
 public final class Releases {
     /**
-     * One in this many client commands needs the newest application version, even if some members do not run it yet.
+     * One in this many client commands is made to require the newest application version, even while some members still
+     * run an older version.
      */
     private static final int EARLY_COMMANDS = 16;
 
     /**
-     * The Coracle feature level that commands of newer application versions may need. This value is chosen because a
-     * cluster stores it in a different format from lower levels.
+     * The feature level (a version number of Coracle's own features) that commands of newer application versions may
+     * require. The value is 5 in order to test a second storage format: a cluster stores lower levels differently.
      */
     private static final int LEVEL = 5;
 
@@ -38,15 +39,14 @@ public final class Releases {
     private int used;
 
     /**
-     * The first application version whose commands also need the Coracle feature level {@link #LEVEL}. It is set before
-     * any command of that version is created.
+     * Commands of this application version and of later ones also require the Coracle feature level {@link #LEVEL}.
+     * This field is set before any such command is created.
      */
     private int firstWithLevel = Integer.MAX_VALUE;
 
     /**
-     * With each command, {@code apply} is told the Coracle feature level that the cluster requires at that log index.
-     * This map keeps the level that the first member saw for each request and index, to check that all others see the
-     * same.
+     * For each request and log index, the {@link EntryInfo#requiredLevel} that {@code apply} received on the first
+     * member to apply that entry. All other members must receive the same Coracle feature level.
      */
     private final Map<Place, Integer> requiredLevels = new HashMap<>();
 

@@ -10,7 +10,10 @@ import org.jspecify.annotations.Nullable;
  * code waits until the simulation resumes it.
  */
 public final class Coroutine {
-    /** Thrown from {@link #pause} to unwind the code when its process has ended. The code must not catch it. */
+    /**
+     * Thrown from {@link #pause} to unwind a coroutine's stack when its simulated process has ended. Code that runs in
+     * a coroutine must not catch it.
+     */
     public static final class EndedError extends Error {
         private static final long serialVersionUID = 1L;
 
@@ -40,8 +43,9 @@ public final class Coroutine {
                 runToEnd(code);
             }
 
-            // Defer an interrupt from another thread until this coroutine resumes. If a waiting thread were really
-            // interrupted, its interrupt flag would change at nondeterministic times.
+            // If another thread interrupts this one, only record the interrupt, and deliver it when this coroutine
+            // resumes. Interrupting a waiting thread directly would change its interrupt flag at a nondeterministic
+            // time.
             @Override
             public void interrupt() {
                 if (equals(currentThread())) {

@@ -66,7 +66,7 @@ public final class EventQueue {
         int place = size++;
         int slot = slots[place];
         actions[slot] = action;
-        // The new event was scheduled last, so it stays after every event with the same time.
+        // Move the new event up the heap, but not past an event with the same time: that one was scheduled first.
         while (place > 0 && times[(place - 1) / 2] > time) {
             move((place - 1) / 2, place);
             place = (place - 1) / 2;

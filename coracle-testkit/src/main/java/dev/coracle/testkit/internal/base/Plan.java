@@ -5,8 +5,9 @@ import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects which of a seed's faults and client operations take place. Each kind is numbered from 0 in the order of
- * occurrence. Leaving one out does not change when the others are due. A null set selects all.
+ * Selects which of a seed's faults and client operations take place. Faults are numbered from 0 in the order in which
+ * they occur, and so are operations. Leaving out a fault or an operation does not change the times of the others. A
+ * null set selects all numbers.
  */
 public record Plan(@Nullable BitSet faults, @Nullable BitSet operations) {
     /** The plan that includes all faults and all operations. */

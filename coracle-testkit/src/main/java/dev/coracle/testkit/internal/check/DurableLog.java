@@ -22,8 +22,8 @@ public final class DurableLog {
         void onEntry(long index, long term, long previousTerm, long hash);
 
         /**
-         * Called if a log segment does not begin with the member's term and vote. Deleting the earlier segments would
-         * then lose both.
+         * Called if a log segment does not begin with a record of the member's term and vote. The member would forget
+         * its term and vote once the earlier segments are deleted.
          */
         default void onSegmentWithoutState(String segment) {}
     }
@@ -66,7 +66,7 @@ public final class DurableLog {
 
     private long baseIndex = -1;
 
-    /** The term of the snapshot at {@link #baseIndex}; 0 if the log does not begin with one. */
+    /** The term of the snapshot at {@link #baseIndex}; 0 if this log does not begin with a snapshot. */
     private long baseTerm;
 
     private long lastIndex = -1;
@@ -148,8 +148,9 @@ public final class DurableLog {
     }
 
     /**
-     * Tells whether the log was closed cleanly at its current end, according to the {@code .synced} file next to it. If
-     * not, a member cannot tell damage at the end of its log from a torn write, so it need not report such damage.
+     * Tells whether the {@code .synced} file, next to the log's directory, says that the log was closed cleanly where
+     * it now ends. Without that mark, a member cannot tell damage at the end of its log from a torn write, and so need
+     * not report the damage.
      */
     public boolean isMarkedAsClosed() {
         byte[] marks = disk.durableBytes(
@@ -252,7 +253,8 @@ public final class DurableLog {
         long entryTerm = fields[2];
         long index = fields[3];
         if (lastIndex < 0 || index > lastIndex + 1 || index <= baseIndex) {
-            // This entry is the first that is known: older segments were deleted, or the snapshot before it is gone.
+            // This entry does not continue the entries read so far, so treat it as the start of the log. Either older
+            // segments were deleted, or the snapshot that preceded this entry is gone.
             baseIndex = index - 1;
             baseTerm = 0;
             lastIndex = index - 1;

@@ -37,7 +37,7 @@ public final class SkipSettings {
     }
 
     private final ViolationSink violations;
-    /** By request number, the log index at which that request threw. */
+    /** For each command that has thrown in {@code apply}: its request number, mapped to the index of its log entry. */
     private final Map<Integer, Long> indexes = new TreeMap<>();
     /** For each host, the log indexes that its member was configured to skip when it last started. */
     private final Map<Host, List<Long>> given = new HashMap<>();
@@ -53,8 +53,8 @@ public final class SkipSettings {
     }
 
     /**
-     * Configures a starting member to skip the log entries whose commands are known to throw. This is not done for a
-     * member with an empty data directory, so a new member may stop once at such an entry.
+     * Configures a starting member to skip the log entries whose commands are known to throw. A member with an empty
+     * data directory gets no such setting. So a new member may stop once, when it reaches one of those entries.
      */
     public void configure(Host host, RaftBuilder<?, ?, ?> builder) {
         byte[] file = host.disk().durableBytes(MemberFiles.DIRECTORY.resolve("cluster"), 0, Integer.MAX_VALUE);

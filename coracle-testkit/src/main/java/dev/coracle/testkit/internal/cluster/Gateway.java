@@ -37,8 +37,8 @@ public abstract class Gateway<C, R> {
     }
 
     /**
-     * Returns the member or remote client that sends the request. A {@code ClientSession} object sends only through the
-     * one that created it.
+     * Returns the member or remote client through which this gateway sends. Callers need it for sessions, because a
+     * {@code ClientSession} is tied to the member or client that created it.
      */
     public abstract Proposer<C, R> proposer();
 

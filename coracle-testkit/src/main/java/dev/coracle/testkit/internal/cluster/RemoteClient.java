@@ -61,8 +61,8 @@ public final class RemoteClient<T> {
     }
 
     /**
-     * Tells whether a cluster without a leader could have given this result. A client remembers its cluster's id from
-     * its first answer, but not from such an answer.
+     * Tells whether {@code result} could have come from a cluster that has no leader. A {@link ClusterClient} does not
+     * learn its cluster's id from such a result, so the client still counts as unanswered.
      */
     private static boolean mayBeWithoutLeader(@Nullable Object result) {
         if (result instanceof List<?> list) {

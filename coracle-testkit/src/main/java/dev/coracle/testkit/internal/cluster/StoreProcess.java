@@ -80,7 +80,8 @@ public final class StoreProcess implements UserProcess {
 
     @Override
     public void expectEnd(String call, Duration limit, CompletableFuture<?> outcome) {
-        // Add a tenth to the time limit, because a client process's clock may run slower than CallTracker allows for.
+        // CallTracker allows for a clock that is 10% slow. A store client's clock may be slower still, so add another
+        // 10% to the time limit.
         calls.watch(process, call, Duration.ofNanos(limit.toNanos() / 10 * 11), outcome);
     }
 

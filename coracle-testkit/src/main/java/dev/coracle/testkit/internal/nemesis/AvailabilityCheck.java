@@ -24,8 +24,8 @@ public final class AvailabilityCheck {
     public static final int ELECTION_TIMEOUTS = 20;
 
     /**
-     * The check is abandoned without a verdict after this many election timeouts. That happens if the repaired members
-     * keep leaving or stopping.
+     * The number of election timeouts after which a trial gives up, without reporting a violation. A trial lasts this
+     * long only if the members that it has repaired keep leaving the cluster or stopping.
      */
     private static final int MAX_STEPS = 3 * ELECTION_TIMEOUTS;
 
@@ -59,12 +59,13 @@ public final class AvailabilityCheck {
     }
 
     /**
-     * Repairs a majority that excludes the {@code victims}, and checks that it can commit a write. Then runs the
-     * membership {@code change}, and checks {@link Invariant#NEW_VOTERS_STORE} while the other hosts are still broken.
+     * Checks that a membership change does not rely on voters that cannot store entries
+     * ({@link Invariant#NEW_VOTERS_STORE}). First repairs a majority of the voters, avoiding the hosts {@code victims},
+     * and waits until that majority commits a write. Then runs {@code change} while the other hosts are still broken.
      */
     void checkChange(List<Integer> victims, SplittableRandom random, Runnable change) {
-        // After the write, wait before making the change, so that membership changes that were accepted earlier can
-        // take effect.
+        // Once the repaired majority has committed a write, wait three election timeouts before running `change`. This
+        // lets membership changes that were accepted earlier take effect first.
         LongConsumer settle = index -> processes.after(ELECTION_TIMEOUT.multipliedBy(3), () -> judge(change, index));
         new Trial(victims, random, settle).step();
     }
@@ -101,7 +102,7 @@ public final class AvailabilityCheck {
         private final LongConsumer served;
         private int steps;
 
-        /** The number of election timeouts since this check last repaired or started a host. */
+        /** The number of election timeouts since this trial last repaired a host or started a member. */
         private int waited;
 
         private boolean over;
@@ -146,9 +147,9 @@ public final class AvailabilityCheck {
         }
 
         /**
-         * Repairs and starts enough hosts to form a majority. During a membership change, members may use different
-         * configurations, so this tries to repair a majority of each. Returns false if too many voters of the last
-         * committed configuration have lost their disks.
+         * Repairs and starts enough hosts to form a majority of the voters. During a membership change, members may use
+         * different configurations, so this method tries to repair a majority in each configuration. Returns false if
+         * too many voters of the last committed configuration have lost their disks.
          */
         private boolean healMajority() {
             boolean possible = healMajority(cluster.raftChecker().committedBy());

@@ -21,8 +21,8 @@ import java.util.stream.Stream;
  */
 public final class HolderFaults {
     /**
-     * The slowest that a lock holder's clock may run. A member's clock may be 10% fast, so the two rates then differ by
-     * just under a third, which is the most that leases tolerate.
+     * The drift of the slowest clock that a lock holder may have: 17% slow. A member's clock may be 10% fast, and then
+     * runs almost a third faster than the holder's. The store's leases tolerate no larger difference.
      */
     private static final int SLOWEST_PARTS_PER_MILLION = -170_000;
 
@@ -75,8 +75,8 @@ public final class HolderFaults {
             hangLeadersMachine(random);
             return;
         }
-        // CLOSE may hit any process. The other faults hit only remote clients here, because the class Nemesis injects
-        // them into members.
+        // CLOSE may hit a member or a remote client. For all other faults, pick only remote clients, because the class
+        // Nemesis already injects those faults into members.
         List<StoreProcess> victims = fault == Fault.CLOSE ? storeProcesses.running() : storeProcesses.connected();
         if (victims.isEmpty()) {
             return;
@@ -110,8 +110,8 @@ public final class HolderFaults {
                 if (random.nextInt(3) == 0) {
                     victim.process().pause(random.nextLong(2 * ttlNanos));
                 } else {
-                    // The worst case for a lease: the lock holder wakes up to an old renewal reply, has a slow clock,
-                    // and is cut off from newer replies.
+                    // The worst case for a lock holder's lease. After the pause, the holder reads an outdated reply to
+                    // a lease renewal. Its clock runs slow, and it is isolated, so no newer reply reaches it.
                     victim.process().pause(random.nextLong(ttlNanos / 5, ttlNanos / 2));
                     host.setDrift(SLOWEST_PARTS_PER_MILLION);
                     inject(Fault.ISOLATE, victim, random);

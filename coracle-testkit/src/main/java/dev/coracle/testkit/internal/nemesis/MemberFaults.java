@@ -202,8 +202,9 @@ public final class MemberFaults {
     }
 
     /**
-     * Asks the leader for a single configuration change that applies {@code type} to the members on all these hosts. It
-     * uses the RPC service that Coracle offers for compatibility with the Raft library raftify.
+     * Asks the leader to change the members on all {@code hosts} in one configuration change. {@code type} says what
+     * happens to each of them. The request uses the RPC service that Coracle offers for compatibility with raftify,
+     * another Raft library.
      */
     private boolean change(List<Integer> hosts, ConfChangeType type, CompletableFuture<Boolean> done) {
         List<String> addresses = new ArrayList<>();

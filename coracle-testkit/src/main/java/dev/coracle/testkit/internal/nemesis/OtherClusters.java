@@ -25,16 +25,17 @@ import java.util.concurrent.CompletionException;
 import java.util.stream.IntStream;
 
 /**
- * Starts other clusters, of one member each, at addresses that the simulated cluster used before. It checks
- * {@link Invariant#CLUSTERS_APART}.
+ * Starts extra one-member clusters at addresses that the cluster under test has given up. Checks that they do not mix
+ * with the cluster under test ({@link Invariant#CLUSTERS_APART}).
  */
 public final class OtherClusters {
     /** The id of the only member of a second cluster that is unrelated to the cluster under test. */
     public static final long UNRELATED_ID = 1_000_000;
 
     /**
-     * How often the member of a second cluster is checked, and restarted if it has stopped. If it came from the cluster
-     * under test, it must stop within this time after that cluster contacts it.
+     * How often this class checks the only member of an extra cluster, and restarts that member if it has stopped. The
+     * member may be the founder of the cluster under test, restarted with an empty disk. Such a founder must stop
+     * within this interval after one of its former peers contacts it.
      */
     private static final Duration CHECK_INTERVAL = Duration.ofNanos(2 * Timing.ELECTION_NANOS);
 
@@ -60,8 +61,8 @@ public final class OtherClusters {
     }
 
     /**
-     * Tells whether another cluster may be started now. It may not while a member is starting, because a member with an
-     * empty directory may rightly join any cluster that has its name.
+     * Tells whether an extra cluster may be started now. Returns false while a member of the cluster under test is
+     * starting. If that member's directory is empty, it may rightly join any cluster with the configured cluster name.
      */
     boolean mayStart() {
         return IntStream.range(0, processes.hosts()).noneMatch(cluster::isStarting);
@@ -74,24 +75,24 @@ public final class OtherClusters {
     void start(long id, String address) {
         beforeReuse.run();
         Host host = processes.addOutsider(address);
-        // A member that lost its disk recognizes its original cluster as the older of the two by wall-clock time. So
-        // this host's clock must be ahead.
+        // A founder that lost its disk creates a second cluster. When its original cluster contacts it, it compares the
+        // wall-clock creation times of the two. So set the clock ahead, to make the second cluster the younger one.
         host.jumpClock(Duration.ofDays(1).toNanos());
         new Founder(id, host, kind).supervise(CHECKS);
     }
 
     /**
-     * Tells whether {@link #startOtherKind} may be called, which is once per run. A second call expects its test
-     * clients to be refused, but the cluster from the first call could rightly serve them.
+     * Tells whether {@link #startOtherKind} may be called. It may be called only once per run, because it checks that
+     * certain clients are refused. On a second call, the cluster that the first call started could rightly serve them.
      */
     boolean mayStartOtherKind() {
         return !hasOtherKind;
     }
 
     /**
-     * Starts a store cluster at an address if the cluster under test runs an application, and vice versa. Then checks
-     * that each cluster refuses the other's clients, and that the cluster under test refuses a new member of the wrong
-     * kind.
+     * Starts a cluster of a different kind than the cluster under test. The two kinds are the key-value store and an
+     * application's own state machine. Checks that each of the two clusters refuses clients of the other kind, and that
+     * the cluster under test does not let a member of the other kind join.
      */
     void startOtherKind(String address) {
         beforeReuse.run();

@@ -27,8 +27,8 @@ import java.util.stream.Stream;
  */
 final class FailoverTrial {
     /**
-     * After a failover, how much longer lock operations may take than plain writes. It allows for one failed attempt of
-     * a client, and a few commits.
+     * After a failover, all lock operations must finish within this time after ordinary writes have succeeded again. It
+     * is enough for a client to make one failed attempt, and for a few commits.
      */
     private static final Duration SLACK = Duration.ofSeconds(3);
 
@@ -60,8 +60,8 @@ final class FailoverTrial {
     }
 
     /**
-     * Runs the check. Does nothing if the cluster has no majority without its leader, or if none of the {@code allowed}
-     * faults can disable the leader.
+     * Disables the leader, and checks that locks soon work again. Does nothing if there is no leader, if the
+     * configuration is joint or has fewer than three voters, or if no {@code allowed} fault can disable a leader.
      */
     void run(Set<Fault> allowed) {
         List<Fault> faults = Stream.of(Fault.PAUSE, Fault.ISOLATE, Fault.KILL)

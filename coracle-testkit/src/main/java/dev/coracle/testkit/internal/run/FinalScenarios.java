@@ -67,8 +67,8 @@ final class FinalScenarios {
         int chosen = members.get(random.nextInt(members.size()));
         int action = random.nextInt(6);
         if (members.size() == 1) {
-            // Skip the scenarios that start a member on a copied directory. Only a peer can detect a copy, and a single
-            // member has none.
+            // Skip actions 0 to 2, which start a member on a copied data directory. Only another member can detect that
+            // a directory is a copy, and this cluster has just one member.
             action = 3 + action % 3;
         }
         int sound = withIntactDisk(chosen, members);
@@ -217,8 +217,8 @@ final class FinalScenarios {
     private int recoverFromSurvivor(int survivor) throws IOException, StartException, StorageException {
         Raft<?, ?, ?> running = cluster.member(survivor);
         if (running != null && !cluster.skips().isEmpty()) {
-            // The log has entries that throw and that members are configured to skip. Take a snapshot, so that the new
-            // cluster does not replay them and needs no such configuration.
+            // Some commands in the log throw when applied, and the members are configured to skip them. Take a
+            // snapshot, so that the new cluster does not replay those commands and need not be configured to skip them.
             running.snapshot().join();
         }
         loseAll(cluster.id(survivor));
@@ -232,8 +232,8 @@ final class FinalScenarios {
     }
 
     /**
-     * Cuts the power of all hosts. First tells the safety checker that the data of member {@code copied} will start a
-     * new cluster.
+     * Cuts the power of all hosts. The data of the member with the id {@code copied} will start a new cluster, so this
+     * first turns off the safety checks that a member on outdated data would fail.
      */
     private void loseAll(long copied) {
         cluster.raftChecker().onCopy(copied);

@@ -37,19 +37,20 @@ final class Inspections<C, R extends @Nullable Object> {
     private static final Duration REQUEST = Timing.REQUEST_TIMEOUT;
 
     /**
-     * The time limit for collecting the status of all members: enough to find them, and for the slowest one to answer.
+     * The time limit for a call that collects the status of all members. It covers fetching the list of members, and
+     * then waiting for the slowest member's answer.
      */
     private static final Duration REPORT_TIMEOUT = REQUEST.plusSeconds(5);
 
     /**
-     * The time limit for snapshots and backups, whose duration depends on the size of the state. It is very long,
-     * because they need not complete until the faults have ended.
+     * The time limit for a call that takes a snapshot or a backup. Its duration depends on the size of the state. The
+     * limit is very long, because such a call need not complete until fault injection has ended.
      */
     private static final Duration SAVE_TIMEOUT = Duration.ofHours(1);
 
     /**
-     * A requested snapshot must normally include all acknowledged commands. After this long without a leader, a member
-     * may instead snapshot only what it has applied.
+     * How long a member that is asked for a snapshot waits for a leader. Normally the snapshot must include all
+     * acknowledged commands. After this wait, it need include only the commands that this member has applied.
      */
     private static final long WITHOUT_LEADER_NANOS = 3 * Timing.ELECTION_NANOS;
 
@@ -187,8 +188,8 @@ final class Inspections<C, R extends @Nullable Object> {
         long applied = node == null ? 0 : node.view().applied();
         Clock clock = processes.host(host).clock();
         long leaderlessNanos = clock.nanoTime() + WITHOUT_LEADER_NANOS;
-        // If the member restarts during the call, it may forget its latest commit index. Its snapshot then need not
-        // reach the index that it had applied.
+        // The snapshot must include at least the entries that the member has applied by now. The exception is a member
+        // that restarts during the call, because it may forget its latest commit index.
         LongSupplier known = () -> process.hasEnded() ? 0 : applied;
         int way = random.nextInt(4);
         CompletableFuture<Long> covered = switch (way) {

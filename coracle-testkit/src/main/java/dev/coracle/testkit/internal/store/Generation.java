@@ -11,12 +11,12 @@ import dev.coracle.testkit.history.History;
 final class Generation {
     final History<Counter.Input, Long> counterHistory = new History<>();
 
-    /** The name of the map and of the counter that clients use until the cluster is next restored to an older state. */
+    /** The name of both the store map and the store counter that clients use during this generation. */
     final String name;
 
     /**
-     * Whether the cluster has since been replaced by a restored one. A call that began earlier may then be answered by
-     * the restored cluster.
+     * Whether this generation has ended, because its cluster was replaced by one restored from an older state. The
+     * restored cluster may still answer calls that began in this generation.
      */
     boolean isOver;
 

@@ -31,7 +31,9 @@ final class Journal {
 
     private final List<Entry> entries = new ArrayList<>();
 
-    /** The ids of all clusters so far, and 0, which is the id in a store that is not initialized yet. */
+    /**
+     * The ids of the original cluster and of each restored cluster. Also 0, the cluster id of an uninitialized store.
+     */
     private final Set<Long> clusters = new HashSet<>(Set.of(0L));
 
     private long clusterId = -1;
@@ -62,16 +64,16 @@ final class Journal {
     }
 
     /**
-     * Returns the index of the entry that is {@code back} revisions before the newest. Stops at the current cluster's
-     * first entry.
+     * Returns the position in this journal that is {@code back} revisions before the newest. Never returns a position
+     * before the first revision of the current cluster.
      */
     int recent(int back) {
         return Math.max(clusterStart, newest() - back);
     }
 
     /**
-     * Returns the index of the newest entry. Its revision is committed, so a read that begins now must not see an
-     * earlier one.
+     * Returns the position of the newest revision in this journal. That revision is committed, so a read that begins
+     * now must not see an earlier revision.
      */
     int newest() {
         return entries.size() - 1;
@@ -130,8 +132,8 @@ final class Journal {
     }
 
     /**
-     * Returns the oldest key in the range {@code queue}, which has one key for each contender for a lock or election.
-     * The oldest belongs to the current holder or leader.
+     * Returns the key of the current holder of a lock, or of the leader of an election. Each contender has one key in
+     * the range {@code queue}, and the key that was created first wins.
      */
     static Optional<KeyValue> first(Keyspace keys, Span queue) {
         return keys.ascending(queue).stream().min(Comparator.comparingLong(KeyValue::createRevision));

@@ -29,8 +29,8 @@ final class LockOperations {
     static final Span ELECTION_SPAN = Span.prefix(ELECTION + "/");
 
     /**
-     * The names of the locks that clients compete for, escaped as in the store's keys. The second is the escaped form
-     * of {@code lock-b:1}.
+     * The names of the locks that clients compete for, in the escaped form that appears in the store's keys. For
+     * example, {@code lock-b%3A1} stands for the lock {@code lock-b:1}.
      */
     private static final List<String> LOCKS = List.of(PREFIX + "a", PREFIX + "b%3A1");
 
@@ -141,8 +141,8 @@ final class LockOperations {
     }
 
     /**
-     * Acquires a lock that no other process uses, and never releases it. This keeps the process's lease alive, so that
-     * a key which is wrongly left on that lease does not expire and is noticed.
+     * Acquires a lock that no other process uses, and never releases it. The process then keeps renewing its lease. If
+     * a bug leaves some other key attached to that lease, the key never expires, so the simulation notices it.
      */
     private void keep(User user, SplittableRandom random) throws InterruptedException {
         Holds.AcquiredHold old = kept.get(user.process);
@@ -214,8 +214,8 @@ final class LockOperations {
             work(held, random);
             if (!hold.isValid()) {
                 user.call("Hold.lost/0", rules.ttl(), () -> {
-                    // Block until the store interrupts this task, which it must do because the task has lost the
-                    // election's leadership.
+                    // This task is no longer the election's leader, so runWhileLeader must interrupt it. Block until
+                    // that happens.
                     user.process.await(new CompletableFuture<>());
                     return true;
                 });

@@ -23,8 +23,9 @@ final class MapOperations {
     private static final int KEYS = 3;
 
     /**
-     * The map methods that loop over a read and a conditional write until the write succeeds. Their last round may
-     * start just before the request timeout, so they are allowed three timeouts.
+     * The map methods that repeat a read and a conditional write until the write succeeds. The last read may start just
+     * before the request timeout expires, and the read and the write may each take another timeout. So these methods
+     * may take three request timeouts in all.
      */
     private static final Set<String> RETRYING = Set.of("StoreMap.replace/3", "StoreMap.compute/2");
 

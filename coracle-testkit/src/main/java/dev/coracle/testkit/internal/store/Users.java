@@ -34,8 +34,8 @@ public final class Users {
      */
     public record Rules(Duration ttl, Duration requestTimeout, boolean breaksLeases) {
         /**
-         * Returns the least simulated time in which a member's clock can advance by {@code time}. Such a clock runs at
-         * most 10% fast.
+         * Returns the shortest simulated time that a member can measure as {@code time}. It is shorter than
+         * {@code time}, because a member's clock may run up to 10% fast.
          */
         static long shortestNanos(Duration time) {
             return time.toNanos() / 11 * 10;
@@ -142,8 +142,9 @@ public final class Users {
         } catch (RaftException e) {
             context.note(user + " is told " + e.kind() + ", " + e.certainty() + ": " + e.getMessage());
         } catch (StoreException e) {
-            // Revision numbers start from the wall clock. If a restored cluster's clock is behind, a revision of the
-            // old cluster lies in its future.
+            // FUTURE_REVISION is legitimate after a restore. A cluster derives its first revision number from the wall
+            // clock. If the restored cluster's clock is behind, a client may ask it for a revision of the old cluster
+            // that is higher than any of its own.
             boolean wentBack = user.generation.isOver && e.kind() == StoreException.Kind.FUTURE_REVISION;
             if (!REFUSALS.contains(e.kind()) && !wentBack) {
                 context.violated(Invariant.STORE_CONTRACT, user + " is refused: " + e.getMessage());

@@ -155,8 +155,8 @@ public final class SimulatedNetwork {
     }
 
     /**
-     * Tells whether a peer has tried to connect to the latest member at this address. Only handshakes that name that
-     * member's id as their receiver count.
+     * Tells whether a peer has tried to connect to the member that most recently listened at an address. An attempt
+     * counts only if its handshake was addressed to that member's id.
      */
     public boolean wasCalledByPeer(String address) {
         Endpoint endpoint = endpoints.get(address);
@@ -602,8 +602,8 @@ public final class SimulatedNetwork {
             }
             events.after(delay(), () -> {
                 Endpoint target = listening(address);
-                // A note (a small non-Raft message) travels on the same stream as Raft messages, so the peer must
-                // accept the handshake first.
+                // Besides Raft messages, members send each other small messages called notes. Notes use the same
+                // stream, so they too arrive only if the peer accepts the stream's handshake.
                 if (target != null && !isCut(process.host().address(), address) && shakeHands(target, to)) {
                     target.process.arrives(0, () -> {
                         Inbound in = target.inbound;
@@ -687,7 +687,7 @@ public final class SimulatedNetwork {
                 return;
             }
             if (broken) {
-                // The damaged frame can still be decoded, but a real link's checksum would have rejected it.
+                // This frame was damaged, but happens to decode. Drop it anyway, as a real link's checksum would.
                 lose(to);
                 return;
             }
@@ -722,8 +722,9 @@ public final class SimulatedNetwork {
                     binding.incarnation(),
                     to,
                     advertised,
-                    // The handshake lists the sender's recent starts, so that the peer can detect a copied directory.
-                    // Omit them if the sender has ended: its frame travels on a stream that was accepted earlier.
+                    // `starts` identifies the recent startups of the sending member. The peer uses it to detect a
+                    // copied data directory. Send none if the sender's process has ended: a frame that is still in
+                    // flight then belongs to a stream that the peer accepted earlier.
                     process.hasEnded() ? List.of() : starts,
                     binding.admission().clusterName(),
                     binding.admission().clusterKind());
@@ -877,9 +878,9 @@ public final class SimulatedNetwork {
         }
 
         /**
-         * The transfer of a snapshot from this member to a peer. It is aborted if the peer starts to receive a snapshot
-         * from a later term, as in the gRPC transport. It continues if the sender loses leadership, as in older
-         * versions of Coracle.
+         * The transfer of a snapshot from this member to a peer. As in the gRPC transport, the transfer is aborted if
+         * the peer starts to receive a snapshot from a later term. If the sender loses leadership, the transfer
+         * continues; this imitates older versions of Coracle.
          */
         private final class Transfer {
             private final Message.InstallSnapshot install;
