@@ -1,7 +1,6 @@
 package dev.coracle.store.internal.member;
 
 import dev.coracle.CommandRefusedException;
-import dev.coracle.store.Op;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.internal.client.Cluster;
 import dev.coracle.store.internal.model.History;
@@ -25,6 +24,9 @@ final class GrowthGate {
     /** Writes up to this cost, such as those of locks, have room that larger ones cannot take. */
     private static final long SMALL_BYTES = 16 << 10;
 
+    /** Only nested transactions with thousands of puts cost more than this. The heap's reserve holds any other command. */
+    private static final long HUGE_BYTES = 24 << 20;
+
     private final EarlierStates earlier;
     private volatile BooleanSupplier leads = () -> false;
 
@@ -42,6 +44,9 @@ final class GrowthGate {
 
     /** The value of {@link #admitted} from which on writes wait until all members have been asked. */
     private long unaskedLimit = Long.MAX_VALUE;
+
+    /** The value of {@link #admitted} after the last command that has paid for one key with another in a full store. */
+    private long lastTrade;
 
     private boolean heldBack;
 
@@ -88,15 +93,18 @@ final class GrowthGate {
         if (!caughtUp) {
             throw new CommandRefusedException(Cluster.STARTING);
         }
-        boolean full = tightest.freeBytes(state) <= 0;
-        if (full && grows(request, state)) {
+        requireRoomForItself(cost, state);
+        State.Growth growth = tightest.freeBytes(state) <= 0 ? growthBy(request, state) : State.Growth.NONE;
+        if (growth == State.Growth.NET) {
             throw new CommandRefusedException(Cluster.FULL + Fullness.ofHeap(tightest, state));
         }
         // Ordinary steps of compaction are within the heap's reserve. Only a member that is alone has no room for more.
         long earlierBytes =
                 tightest.alone() ? Math.max(0, earlier.bytesBeside(state) - 2 * tightest.leastHistoryBytes()) : 0;
         synchronized (this) {
-            if ((full && pending > 0 && mayTrade(request))
+            // Several trades at once could all count on the same key.
+            boolean trades = growth == State.Growth.TRADED;
+            if ((trades && admitted - pending < lastTrade)
                     || admitted >= unaskedLimit
                     || !hasRoom(cost, pending + earlierBytes, state)) {
                 heldBack = true;
@@ -104,30 +112,32 @@ final class GrowthGate {
             }
             admitted += cost;
             pending += cost;
+            if (trades) {
+                lastTrade = admitted;
+            }
         }
     }
 
-    private static boolean grows(Request request, State state) {
+    private static State.Growth growthBy(Request request, State state) {
         try {
-            return !(request instanceof Request.Write write)
-                    || state.growthBy(write.txn()).atMost() > 0;
+            return request instanceof Request.Write write ? state.growthBy(write.txn()) : State.Growth.NET;
         } catch (StoreException refusal) {
             // The log gives it the right answer, which for a command that a session repeats is its first one.
-            return false;
+            return State.Growth.NONE;
         }
     }
 
-    /** Whether a command may pay for one key with another. Several such commands at once could all count on the same key. */
-    private static boolean mayTrade(Request request) {
-        return request instanceof Request.Write write
-                && (mayTrade(write.txn().success()) || mayTrade(write.txn().failure()));
+    /** Refuses a command that would end a heap all by itself, and again each time that the log is applied. */
+    private void requireRoomForItself(long cost, State state) {
+        for (HeapBudget budget : budgets) {
+            if (cost > HUGE_BYTES && cost / WriteCost.COPIES > budget.historyBytes(state)) {
+                throw new CommandRefusedException(Cluster.FULL + "the transaction has too many puts, since "
+                        + budget.describe() + "; split it, or restart that member with a larger heap (-Xmx)");
+            }
+        }
     }
 
-    private static boolean mayTrade(List<Op> branch) {
-        return branch.size() > 1 || branch.stream().anyMatch(Op.Txn.class::isInstance);
-    }
-
-    /** The command's own cost is left out, so that one of any size passes in the end. */
+    /** The command's own cost is left out, so that a large one passes in the end. */
     private boolean hasRoom(long cost, long otherBytes, State state) {
         for (HeapBudget budget : budgets) {
             long taken = otherBytes + state.history().compactable().on(budget.heap());

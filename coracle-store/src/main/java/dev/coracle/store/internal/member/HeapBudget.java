@@ -31,9 +31,12 @@ record HeapBudget(long member, Heap heap, long sessionBytes, boolean alone) {
         return state.live().on(heap) + (alone ? DELETION_BYTES * state.keys().size() : 0);
     }
 
-    /** From how many {@link #usedBytes} on growth is refused. */
+    /**
+     * From how many {@link #usedBytes} on growth is refused. Sessions never take all of it: those of processes that have died
+     * stay, and no deletion frees them.
+     */
     long limitBytes() {
-        return Math.max(1, stateBytes() - leastHistoryBytes());
+        return Math.max(leastHistoryBytes(), stateBytes() - leastHistoryBytes());
     }
 
     long freeBytes(State state) {
@@ -62,7 +65,8 @@ record HeapBudget(long member, Heap heap, long sessionBytes, boolean alone) {
     /** The heap and its limit, for the middle of a sentence. */
     String describe() {
         return "the heap of node " + Long.toUnsignedString(member) + " has " + sizeOf(heap.maxBytes())
-                + ", of which keys, values and leases may take " + sizeOf(limitBytes());
+                + ", of which " + (sessionBytes == 0 ? "" : "results kept for clients take " + sizeOf(sessionBytes) + ", and ")
+                + "keys, values and leases may take " + sizeOf(limitBytes());
     }
 
     static String sizeOf(long bytes) {

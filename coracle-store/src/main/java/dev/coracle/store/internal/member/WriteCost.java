@@ -8,7 +8,7 @@ import java.util.List;
 /** The most that a command adds to a heap while it is under way, whatever the state. */
 final class WriteCost {
     /** Keys and values are in the request, in the log's entry and in the state. */
-    private static final int COPIES = 3;
+    static final int COPIES = 3;
 
     /** A revision in a large store. */
     private static final long EVENT_BYTES = 1024;

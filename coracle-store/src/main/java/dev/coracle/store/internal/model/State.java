@@ -1,5 +1,6 @@
 package dev.coracle.store.internal.model;
 
+import dev.coracle.store.Event;
 import dev.coracle.store.KeyValue;
 import dev.coracle.store.Op;
 import dev.coracle.store.Span;
@@ -138,15 +139,34 @@ public record State(
         return new State(clusterId, history, leases, liveBytes, live, limits, TreePMap.fromSortedMap(texts));
     }
 
+    /** What a transaction does to {@link #live}. */
+    public enum Growth {
+        /** No key takes more than before. */
+        NONE,
+        /** Some keys take more, but others take as much less. */
+        TRADED,
+        /** All together take more. */
+        NET
+    }
+
     /**
-     * What a transaction would add to {@link #live} if it ran now. That takes as long as applying it.
+     * What a transaction would do if it ran now. That takes as long as applying it.
      *
      * @throws StoreException if it would be refused, for another reason than the store's limit
      */
-    public Footprint growthBy(Op.Txn txn) {
+    public Growth growthBy(Op.Txn txn) {
         Validation.check(new Request.Write(txn));
         Draft draft = new Draft(this, 0, Reader.bounded());
         var unused = draft.run(txn);
-        return draft.live().minus(live);
+        if (draft.live().atMost() > live.atMost()) {
+            return Growth.NET;
+        }
+        return draft.events().stream().anyMatch(State::grows) ? Growth.TRADED : Growth.NONE;
+    }
+
+    private static boolean grows(Event event) {
+        return !event.isDeletion()
+                && Footprint.ofEntry(event.entry()).atMost()
+                        > Footprint.ofEntry(event.previous()).atMost();
     }
 }

@@ -17,6 +17,7 @@ import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.State;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -48,6 +49,13 @@ class GrowthGateTest {
 
     private static Op.Put put(int key, int valueBytes) {
         return Op.put(ByteString.copyFromUtf8("k" + key), ByteString.copyFrom(new byte[valueBytes]));
+    }
+
+    /** 40 to the power of {@code depth} small puts. */
+    private static Op nested(int depth, int number) {
+        return depth == 0
+                ? put(number, 0)
+                : Op.all(IntStream.range(0, 40).mapToObj(i -> nested(depth - 1, 40 * number + i)).toArray(Op[]::new));
     }
 
     private void apply(Request request) {
@@ -130,6 +138,27 @@ class GrowthGateTest {
     }
 
     @Test
+    void overwritesAndTradesDoNotWaitForAPauseInOtherWrites() {
+        fill();
+        assertThat(isHeldBack(write(put(0, 0)))).isFalse();
+        Request trade = write(Op.delete(Span.of("k1")), put(-1, 10_000));
+        assertThat(isHeldBack(trade)).isFalse();
+        assertThat(isHeldBack(write(put(2, 10_000), put(3, 9_000)))).isFalse();
+
+        apply(write(put(0, 10_000)));
+        apply(trade);
+        assertThat(isHeldBack(write(Op.delete(Span.of("k4")), put(-2, 10_000)))).isFalse();
+    }
+
+    @Test
+    void aTransactionThatWouldEndAHeapByItselfIsRefused() {
+        Request huge = write(nested(3, 0));
+        assertThatThrownBy(() -> run(huge)).hasMessageStartingWith(Cluster.FULL).hasMessageContainingAll("node 2", "split");
+        gate.setBudgets(List.of(budget(1, 1024, false)), true);
+        assertThat(isHeldBack(huge)).isFalse();
+    }
+
+    @Test
     void commandsThatAreNotAppliedYetTakeRoomUntilTheyAreKnownToBeLost() {
         List<Request> passed = new ArrayList<>();
         while (!isHeldBack(write(put(passed.size(), 10_000)))) {
@@ -199,6 +228,15 @@ class GrowthGateTest {
     void sessionsTakeRoom() {
         HeapBudget withSessions = new HeapBudget(2, SMALL.heap(), 500_000, false);
         assertThat(withSessions.limitBytes()).isEqualTo(SMALL.limitBytes() - 500_000);
+    }
+
+    @Test
+    void sessionsDoNotKeepAnEmptyStoreFull() {
+        gate.setBudgets(List.of(new HeapBudget(2, new Heap(128 << 20, true, 0), 32 << 20, false)), true);
+        run(write(Op.put("lock/1", "")));
+        assertThat(machine.warnings()).isEmpty();
+        fill();
+        assertThat(machine.warnings()).singleElement().asString().contains("results kept for clients take 32 MiB");
     }
 
     @Test
