@@ -84,8 +84,8 @@ public interface Disk {
     }
 
     /**
-     * Resolves all symbolic links in a path. A path that does not exist is returned unchanged, and by default so is
-     * every path.
+     * Resolves all symbolic links in a path. A path that does not exist is returned unchanged. The default
+     * implementation resolves nothing, and returns its argument.
      *
      * @throws IOException if the path or one of its parents is a link whose target is missing, for example because a
      *     volume is not mounted

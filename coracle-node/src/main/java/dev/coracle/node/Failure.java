@@ -65,7 +65,10 @@ public record Failure(Kind kind, long leader, String text) {
         SESSION_IN_DOUBT(Certainty.UNKNOWN),
         /** An earlier attempt of the request took effect exactly once, but its result is no longer stored. */
         RESULT_GONE(Certainty.UNKNOWN),
-        /** The state machine or a command check refused the command. The state is unchanged. */
+        /**
+         * The application rejected the command, in its state machine or in a validation before proposing. The state is
+         * unchanged.
+         */
         COMMAND_REFUSED(Certainty.NOT_DONE);
 
         private final Certainty certainty;

@@ -38,8 +38,9 @@ public interface HeartbeatNotes {
     void received(long from, byte[] note);
 
     /**
-     * Returns the highest commit index found in the data passed to {@link #received}; the default is 0. A follower that
-     * waits for a snapshot gets no appends, so only this tells it that it is behind and not ready for requests.
+     * Returns the highest commit index that the application has found in the data passed to {@link #received}. The
+     * default is 0. A follower that waits for a snapshot gets no appends. So only this index tells the follower that it
+     * is behind, and not ready for requests.
      */
     default long knownCommit() {
         return 0;

@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * An in-memory log for any number of groups, for tests and for clusters that may lose all their data. <b>Nothing
  * survives the process</b>: acknowledged entries exist only in the memory of a majority. A restarted member has lost
- * its votes and acknowledgements, so it must join again with a new id or a new incarnation.
+ * its votes and acknowledgements, so it must join again as a new member: with a new id, or as a new incarnation of its
+ * old id.
  *
  * <p>{@link #append} takes effect at once, and {@link #sync} does nothing. After a node has stopped, a second node may
  * be started on the same store, and {@link #recover} gives it the stored state.
@@ -28,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MemoryLogStore implements LogStore {
     /**
-     * The capacity divided by this number is kept in reserve, so that proposals that were already accepted still fit.
+     * The store reports that it is full while {@code maxBytes / RESERVE_DIVISOR} bytes are still free. Proposals that
+     * the node has already accepted then still fit.
      */
     private static final int RESERVE_DIVISOR = 4;
 
@@ -77,8 +79,8 @@ public final class MemoryLogStore implements LogStore {
         private History history = new History(SnapshotMetadata.EMPTY);
 
         /**
-         * The old entries that a leader's snapshot has replaced. They are kept until the commit index reaches that
-         * snapshot; otherwise this is null.
+         * The entries that the log held before a leader's snapshot replaced them, or null. They are kept until the
+         * commit index reaches that snapshot, so that the replacement can be undone.
          */
         private @Nullable History replaced;
     }

@@ -120,10 +120,10 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
-         * Sets whether followers start an election at once when the transport reports that their leader {@linkplain
-         * Transport.Inbound#connectionRefused refuses connections}. This needs {@link #preVote} and
-         * {@link #checkQuorum}, and has no effect while {@link RaftNode#leaseRead} is in use. The leader adds one byte
-         * to the context of its heartbeats, which does not affect peers without this option. The default is false.
+         * Sets whether followers start an election at once when the transport reports that their leader
+         * {@linkplain Transport.Inbound#connectionRefused refuses connections}. This needs {@link #preVote} and
+         * {@link #checkQuorum}, and has no effect while {@link RaftNode#leaseRead} is in use. It is safe to mix members
+         * with and without this option: it only adds one byte to the context of heartbeats. The default is false.
          */
         public Builder fastFailover(boolean value) {
             settings.fastFailover = value;
@@ -280,8 +280,9 @@ public final class NodeConfig implements Cloneable {
          * until the log has grown by this percentage of that snapshot's size. In return, a restart may have to apply
          * that much more of the log.
          *
-         * <p>The percentage must not be negative, and 0 disables the rule. The default is 50, but the default does not
-         * delay a {@link #snapshotEntries} or {@link #snapshotBytes} limit that was set explicitly.
+         * <p>The percentage must not be negative, and 0 disables the rule. The default is 50. If this method is not
+         * called, reaching an explicitly set {@link #snapshotEntries} or {@link #snapshotBytes} still triggers a
+         * snapshot at once.
          */
         public Builder snapshotGrowthPercent(int value) {
             settings.snapshotGrowthPercent = value;
@@ -327,10 +328,12 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
-         * Lowers the node's memory limits to suit a heap of this size: {@link #logCacheBytes} to a sixteenth of the
-         * heap, and {@link #maxInboundBytes} and {@link #maxInflightBytes} to an eighth each. The cache is not lowered
-         * below {@link #maxSizePerMessage}, and the other two limits not below twice that size. No limit is raised.
-         * Call this method after the setters named here. A size of 0 stands for an unknown heap, and changes nothing.
+         * Lowers the node's memory limits to suit a heap of this size. No limit is raised. A size of 0 stands for an
+         * unknown heap, and changes nothing. Call this method after the setters named below.
+         *
+         * <p>{@link #logCacheBytes} is lowered to a sixteenth of the heap, but not below {@link #maxSizePerMessage}.
+         * {@link #maxInboundBytes} and {@link #maxInflightBytes} are each lowered to an eighth of the heap, but not
+         * below twice {@link #maxSizePerMessage}.
          */
         public Builder heapBytes(long value) {
             if (value > 0) {
@@ -355,10 +358,10 @@ public final class NodeConfig implements Cloneable {
          * Declares that the state machine keeps its data on disk, and that its snapshots are checkpoints of those
          * files. Such snapshots are cheap to take but expensive to send. The default is false.
          *
-         * <p>With checkpoints, a leader keeps the entries that a member lacks, instead of sending it a snapshot. The
-         * entries must be smaller than the state, and than the log's {@linkplain LogStore#spareBytes remaining room}.
-         * Three defaults also change: {@link #snapshotEntries} is 250,000, {@link #keptSnapshots} is 1, and
-         * {@link #catchUpEntries} is limited only by {@link #snapshotBytes}.
+         * <p>With checkpoints, a leader keeps the entries that a member lacks, instead of sending it a snapshot. It
+         * does so only while those entries are smaller than the state machine's data, and fit into the log's
+         * {@linkplain LogStore#spareBytes remaining room}. Three defaults also change: {@link #snapshotEntries} is
+         * 250,000, {@link #keptSnapshots} is 1, and {@link #catchUpEntries} is limited only by {@link #snapshotBytes}.
          */
         public Builder checkpoints(boolean value) {
             settings.checkpoints = value;

@@ -77,9 +77,9 @@ public interface SnapshotStore {
     default void delete(long group, EntryId id) throws StorageException {}
 
     /**
-     * Tells whether the store wants this node to take a new snapshot in order to free disk space. That is so if, since
-     * the last call, the store had no room for a snapshot, and replacing the current one would make room. The node's
-     * event loop calls this, so it must not block.
+     * Tells whether the store asks this node to take a new snapshot in order to free disk space, and clears that
+     * request. A store asks when another snapshot did not fit, and replacing the node's current snapshot would make
+     * room. The node's event loop calls this, so it must not block.
      */
     default boolean takeDemandForRoom(long group) {
         return false;

@@ -19,16 +19,16 @@ public final class ConnectionLimit implements AutoCloseable {
     private static final AtomicInteger OPEN_PORTS = new AtomicInteger();
 
     /**
-     * Cluster members may use a sixth of a port's connection limit, but never fewer connections than this. The next
-     * constant is the same minimum for connections that are not yet identified.
+     * Cluster members may use a sixth of a port's connection limit, or this many connections if that is more.
+     * {@code MIN_CANDIDATES} is the corresponding minimum for connections of neither a member nor an admitted client.
      */
     private static final int MIN_MEMBERS = 32;
 
     private static final int MIN_CANDIDATES = 8;
 
     /**
-     * A connection is evicted only if at least this many are not yet established as a client's or a member's. With
-     * fewer, new connections would evict each other before any could identify itself.
+     * Eviction needs at least this many connections that are not admitted as a client's or a member's. If there were
+     * fewer, each new connection would evict a recent one before that one could identify itself.
      */
     private static final int MIN_TO_EVICT = 3;
 
@@ -38,9 +38,9 @@ public final class ConnectionLimit implements AutoCloseable {
     private final IntSupplier freeFiles;
     private final AtomicInteger openPorts;
 
-    // Guarded by this. Each open connection is in exactly one of these sets, oldest first. Only connections in the
-    // first three may be evicted. The victim comes from the largest of the three, so that a flood of one kind does not
-    // displace the other kinds.
+    // Guarded by this. Each open connection is in exactly one of the six sets below, oldest first. Only "silent",
+    // "speaking" and "refused" connections may be evicted. The largest of these three sets loses its oldest connection,
+    // so that a flood of one kind does not displace the other kinds.
     private final Set<Place> silent = new LinkedHashSet<>();
     private final Set<Place> speaking = new LinkedHashSet<>();
     private final Set<Place> refused = new LinkedHashSet<>();
@@ -98,7 +98,7 @@ public final class ConnectionLimit implements AutoCloseable {
         return place;
     }
 
-    /** Returns this port's share of the file descriptors to the other ports. Call this only once. */
+    /** Stops counting this port, so that the other ports may use its share of file descriptors. Call this only once. */
     @Override
     public void close() {
         openPorts.decrementAndGet();
@@ -110,8 +110,8 @@ public final class ConnectionLimit implements AutoCloseable {
      */
     private void measure() {
         if (--usesUntilMeasurement < 0) {
-            // Divide by one more than the number of ports, so that full ports together leave half of the file
-            // descriptors free.
+            // Split the file descriptors into one share for each port, plus one share that stays free. When all ports
+            // are full, their connections then use about half of the descriptors that were available.
             long share = ((long) freeFiles.getAsInt() + held()) / (openPorts.get() + 1);
             limit = (int) Math.min(maxConnections, share);
             usesUntilMeasurement = limit / 16;
@@ -158,8 +158,8 @@ public final class ConnectionLimit implements AutoCloseable {
          * Registers this as a client's connection if there is room for another client. It is then safe from eviction.
          * Returns whether the client's request should be served.
          *
-         * @param essential whether the request is served even if there is no room, as a node's request to join the
-         *     cluster is
+         * @param essential whether to serve the request even if there is no room; true, for example, for a node's
+         *     request to join the cluster
          */
         public boolean admitClient(boolean essential) {
             if (isAdmitted()) {

@@ -34,8 +34,8 @@ public final class OpenFiles {
         try {
             return system.getOpenFileDescriptorCount();
         } catch (InternalError e) {
-            // Counting needs /proc and one free descriptor. If /proc exists, all descriptors must be in use. Without
-            // /proc, as in a chroot, assume that half are.
+            // The JDK could not count the open descriptors, for which it needs /proc and one free descriptor. So if
+            // /proc exists, all descriptors are in use. Without /proc, as in a chroot, assume that half are in use.
             return Files.isDirectory(Path.of("/proc/self/fd")) ? limit : limit / 2;
         }
     }

@@ -25,8 +25,9 @@ public final class ApplierActivity {
     }
 
     /**
-     * The number of state machine calls begun so far. Writing it makes the fields {@code step} and {@code index}
-     * visible to other threads. Those fields do not change while a call hangs.
+     * The number of state machine calls begun so far. The plain fields {@code step} and {@code index} describe the
+     * latest call. They are written before this counter, which publishes them to other threads. They do not change
+     * while a call hangs.
      */
     private final AtomicLong steps = new AtomicLong();
 

@@ -18,8 +18,8 @@ public final class ReadsAtIndex {
             new PriorityQueue<>(Comparator.comparingLong((Request.ReadAt read) -> read.index));
 
     /**
-     * The number of waiting reads at which the expired ones are removed. Otherwise reads of an index that is never
-     * reached would pile up.
+     * When this many reads are waiting, the expired ones are removed. Otherwise reads that wait for an index that the
+     * log never reaches would pile up.
      */
     private int sweepSize = FIRST_SWEEP;
 
@@ -37,8 +37,8 @@ public final class ReadsAtIndex {
     }
 
     /**
-     * Passes on each waiting read once the entry that it must see is queued for the state machine. The read is queued
-     * behind that entry.
+     * Moves a waiting read to the state machine's queue if the entry that the read must see has been queued there. The
+     * read then runs after that entry is applied. Does this for all such reads.
      */
     public void queueReached() {
         Request.ReadAt first = waiting.peek();

@@ -19,8 +19,8 @@ public final class Lifecycle {
     private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
 
     /**
-     * The failure listener, until it has been notified. It is guarded by this object's lock, because an atomic swap
-     * might allocate and the heap may be full.
+     * The listener for the node's failure; null once it has been notified. Guarded by this object's lock. It is not an
+     * atomic reference, because an atomic swap might allocate memory, and the heap may be full.
      */
     private @Nullable Consumer<Throwable> listener;
 
@@ -66,7 +66,8 @@ public final class Lifecycle {
                 stoppedFailure = Failures.of(Failure.Kind.STOPPED, stoppedFailure.text() + ": " + text);
             }
         } catch (RuntimeException | Error e) {
-            // The message could not be built, so requests fail with the default text, which lacks the cause.
+            // Describing the cause failed, for example because the heap is full. Requests then fail with the plain text
+            // "the node has stopped".
         }
         stopped = true;
         try {
@@ -77,7 +78,7 @@ public final class Lifecycle {
             }
             notifyListener();
         } catch (OutOfMemoryError e) {
-            // The listener is not lost: the stopped node's workers keep calling notifyListener().
+            // The failure listener will be notified later: the stopped node's workers keep calling notifyListener().
         }
     }
 

@@ -44,7 +44,8 @@ public abstract class NodeAgent implements Agent {
             lifecycle.notifyListener();
             return afterStop() + failures;
         } catch (OutOfMemoryError e) {
-            // The next call continues the cleanup. Memory becomes free as the stopped node releases its objects.
+            // The heap was too full to clean up after the stopped node. The next call tries again, and memory becomes
+            // free as the node releases its objects.
             return 0;
         }
     }

@@ -14,9 +14,9 @@ import dev.coracle.raft.SoftState;
  */
 public final class NodeState {
     /**
-     * This node's role. It and the three fields below are copied from the Raft core's last {@link Ready}, so they may
-     * be slightly stale. They are used only to route requests. Code that needs current values, such as a lease read,
-     * asks the Raft core.
+     * This node's role. The fields {@code role}, {@code leader}, {@code term} and {@code commit} are copied from the
+     * Raft core's last {@link Ready}, so they may be slightly stale. They are used only to route requests. Code that
+     * needs current values, such as a lease read, asks the Raft core.
      */
     private RoleName role = RoleName.FOLLOWER;
 

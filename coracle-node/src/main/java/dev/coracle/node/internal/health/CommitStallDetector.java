@@ -40,8 +40,8 @@ public final class CommitStallDetector {
     private long storedSum;
 
     /**
-     * The voters that still answer while commits are stalled. They are collected once a stall has lasted two election
-     * timeouts.
+     * The voters that have answered this leader while commits are stalled. The set is emptied in every tick until the
+     * stall has lasted two election timeouts, so that older answers do not count.
      */
     private final Set<Long> activeVoters = new TreeSet<>();
 
@@ -77,8 +77,9 @@ public final class CommitStallDetector {
     }
 
     /**
-     * Tests whether the leader can still commit, by proposing an empty entry unless an entry is already uncommitted. A
-     * leader with a full disk accepts no proposals, so it would not notice a stall otherwise.
+     * Proposes an empty entry to find out whether this leader can still commit. Does nothing if the log already has an
+     * uncommitted entry. A stall shows only while an entry awaits its commit, and a leader with a full disk accepts no
+     * proposals from callers.
      */
     public void probe() {
         if (core.leader() == id && core.committed() >= log.lastIndex()) {
@@ -110,13 +111,13 @@ public final class CommitStallDetector {
             missesVoter |= !activeVoters.contains(peer.id());
         }
         if (sum != storedSum || sendsSnapshot) {
-            // A voter is catching up and would have to start over with a new leader, so keep waiting.
+            // A voter is catching up, and a change of leader would make it start over. So do not report a stall yet.
             storedSum = sum;
             waitedTicks = electionTicks;
         }
         if (!missesVoter) {
-            // Every voter has answered. Rewind the timer so that activeVoters is collected again, since a voter may
-            // stop answering later.
+            // Every voter has answered, so the leader does not count as stuck. Set waitedTicks back far enough that
+            // tick() empties activeVoters. A voter that stops answering later is then noticed.
             waitedTicks = Math.min(waitedTicks, 2 * electionTicks);
         }
         stuck = waitedTicks > Health.HANG_TIMEOUTS * electionTicks;

@@ -22,18 +22,21 @@ public final class PeerMonitor {
         /** The highest index that the peer has acknowledged in this term. */
         long storedIndex;
 
-        /** A recent commit index. The time that the peer takes to store it shows whether the peer keeps up. */
+        /**
+         * A recent commit index, which this leader waits for the peer to reach. The length of that wait shows whether
+         * the peer keeps up. Once the peer has reached it, the current commit index takes its place.
+         */
         long awaitedIndex;
 
-        /** The number of ticks for which the peer has not stored {@code awaitedIndex}. */
+        /** The number of ticks that this leader has waited for the peer's log to reach {@code awaitedIndex}. */
         long awaitedTicks;
 
-        /** Whether the peer took too long to store the previous {@code awaitedIndex}. */
+        /** Whether the peer's log was overdue when it last reached {@code awaitedIndex}. */
         boolean late;
 
         /**
-         * The last index of the append whose round trip is being timed, or 0 if there is none. It was sent at
-         * {@code sentNanos}.
+         * The round-trip time to the peer is measured on one append at a time, sent at {@code sentNanos}. This is the
+         * index of that append's last entry, or 0 if no measurement is running.
          */
         long timedIndex;
 

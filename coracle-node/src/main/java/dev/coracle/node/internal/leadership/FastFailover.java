@@ -18,18 +18,20 @@ import java.util.stream.Stream;
  * follower acts only if no leader lease depends on it ({@link NoVotePromise#maybeRelease}). The pre-vote keeps a
  * minority from deposing a leader that the others still hear.
  *
- * <p>Time is divided into short slots. After one slot without a message from the leader, a follower forgets the leader,
- * and so starts to grant pre-votes. Each voter then campaigns in its own slot, in the order of ids. The voters repeat
- * this, since the one with the newest log may have campaigned before the others were ready. If messages take longer
- * than a slot, campaigns overlap, so a voter that grants a pre-vote to a lower id gives up its own campaign. If no
- * leader results, the normal election timeout applies.
+ * <p>The failover runs in time slots, each a small fraction of an election timeout. After one slot without a message
+ * from the leader, a follower forgets the leader, and so starts to grant pre-votes. Each voter then campaigns in its
+ * own slot, in the order of ids. There are several such rounds, since the voter with the newest log may have campaigned
+ * before the others had forgotten the leader.
+ *
+ * <p>If messages take longer than a slot, campaigns overlap. So a voter that grants a pre-vote to a candidate with a
+ * lower id gives up its own campaign. If no leader results, the normal election timeout applies.
  */
 public final class FastFailover {
     private static final int SLOTS_PER_ELECTION_TIMEOUT = 50;
 
     /**
-     * How long after a refused connection a message from the leader may still be an old, queued one. A later message
-     * shows that the leader is alive. The unit is the time slot, a small fraction of an election timeout.
+     * For this many time slots after the leader refused a connection, its messages do not prove that it is alive: they
+     * may have been queued before it died. A slot is a small fraction of an election timeout.
      */
     private static final int MAX_LATE_SLOTS = 10;
 
@@ -58,9 +60,9 @@ public final class FastFailover {
     private int campaigns;
 
     /**
-     * Whether this node has given up its campaign in favour of a candidate with a lower id. It is set as soon as that
-     * candidate asks for a pre-vote, since this node's reply may be delayed by a disk write. It is cleared if this node
-     * rejects the candidate.
+     * Whether this node has given up its campaign in favour of a candidate with a lower id. The flag is set when that
+     * candidate's pre-vote request arrives, not when this node grants it, since a disk write may delay the reply. It is
+     * cleared if this node rejects the candidate.
      */
     private boolean yielded;
 
@@ -90,8 +92,8 @@ public final class FastFailover {
     }
 
     /**
-     * Called when the leader, which was suspected to be gone, has sent a message. The early election is postponed if
-     * the message may be an old one, and cancelled otherwise.
+     * Called when a message from the leader arrives. Shortly after a refused connection, the message may predate the
+     * leader's death, so it only postpones the early election. A later message cancels the early election.
      */
     public void leaderHeard(long nowNanos) {
         if (state == State.AWAITING_SILENCE && nowNanos - refusedNanos < MAX_LATE_SLOTS * slotNanos) {
@@ -112,8 +114,8 @@ public final class FastFailover {
     }
 
     /**
-     * Resumes this node's campaign when it rejects the pre-vote of a candidate with a lower id. Called for each
-     * outgoing message.
+     * Called for each outgoing message. This node gives up its campaign when a candidate with a lower id asks for a
+     * pre-vote. If the message rejects such a candidate, this node's campaign resumes.
      */
     public void sent(Message message) {
         if (yielded && message instanceof Message.PreVoteReply reply && reply.reject() && isLower(reply.to())) {
@@ -126,8 +128,7 @@ public final class FastFailover {
     }
 
     /**
-     * Tells whether a received message must be dropped. That is so for a granted pre-vote after this node has given up
-     * its campaign.
+     * Tells whether to drop a received message because it grants a pre-vote for a campaign that this node has given up.
      */
     public boolean ignores(Message message) {
         return state == State.CAMPAIGNING

@@ -93,8 +93,8 @@ final class MessageIntake {
             }
             count++;
             peers.received(message, nowNanos);
-            // While the disk is behind, drop appends so that later heartbeats need not wait for it. This is safe,
-            // because the leader sends the entries again.
+            // While too many disk writes are unfinished, drop appends. Waiting for the disk would also block the
+            // heartbeats that arrive after them. Dropping is safe, because the leader sends the entries again.
             boolean diskBusy = message instanceof Message.Append && !writes.hasRoomForEntries();
             if (!diskBusy
                     && !committed.wouldBeOvertakenBy(message)
@@ -137,8 +137,8 @@ final class MessageIntake {
     }
 
     /**
-     * Tells whether a peer's proposal contains a {@code ConfChangeV2} that some members would ignore. The node drops
-     * such a proposal, just as it refuses a local one.
+     * Tells whether a message is a proposal with a {@code ConfChangeV2}, in a cluster where some members may ignore
+     * that format. The node drops such a proposal from a peer, just as it refuses one from a local caller.
      */
     private boolean proposesUnsupportedChange(Message message) {
         if (supportsConfChangeV2 || !(message instanceof Message.Propose)) {

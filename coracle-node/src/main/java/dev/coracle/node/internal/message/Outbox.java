@@ -63,7 +63,10 @@ public final class Outbox {
         }
     }
 
-    /** Queues a message in the transport until {@link #flush}. An append without entries is delayed. */
+    /**
+     * Queues a message in the transport, which sends it on {@link #flush}. An append without entries is first kept in
+     * {@link DelayedCommitUpdates}, since a later append may make it unnecessary.
+     */
     public void send(Message message, long nowNanos) {
         if (commitUpdates.maybeDelay(message, nowNanos)) {
             return;
@@ -91,8 +94,8 @@ public final class Outbox {
     }
 
     /**
-     * Queues in the transport all delayed messages that only announce the commit index, even if their delay is not
-     * over.
+     * Passes all delayed commit updates to the transport now, even if they are not due yet. A commit update is an
+     * append without entries, which only announces the commit index.
      */
     public void sendCommitUpdates() {
         for (Message.Append next = commitUpdates.takeAny(); next != null; next = commitUpdates.takeAny()) {

@@ -2,7 +2,7 @@ package dev.coracle.node.internal.propose;
 
 /**
  * Delays a leader's proposals when more are about to arrive, so that one disk write and one message can carry them all.
- * Used only by the node's event loop.
+ * Proposals that enter the log together are called a batch. Used only by the node's event loop.
  *
  * <p>Many callers send their next command as soon as the previous one is answered. Without a delay, such callers can
  * split into two groups that alternate forever, each waiting for the other's write. So new proposals wait until the
@@ -16,50 +16,56 @@ public final class BatchingDelay {
     private static final long MAX_WAIT_NANOS = 10_000_000;
 
     /**
-     * A batch of proposals does not wait for the last few callers. It goes ahead once the number of callers still
-     * expected is at most the batch's size divided by this number.
+     * Proposals are delayed so that recently answered callers can add their next ones, but not for the last few
+     * callers. The delay can end once {@code expectedCallers <= delayed proposals / STRAGGLER_DIVISOR}.
      */
     private static final int STRAGGLER_DIVISOR = 8;
 
     /**
-     * Sets how long to wait for callers to send their next proposal after a commit. The wait is the time that the
-     * commit took, divided by this number.
+     * After a commit, the callers that were answered get some time to propose again. That time is the duration of the
+     * commit divided by this number.
      */
     private static final int RETURN_TIME_DIVISOR = 4;
 
     /** The minimum time that callers are given to propose again after a commit. It allows for two thread wake-ups. */
     private static final long MIN_RETURN_NANOS = 200_000;
 
-    /** The upper limit of {@link #pauseFactor}, the back-off after proposals were delayed in vain. */
+    /**
+     * The upper limit of {@link #pauseFactor}, which sets how long this class stops delaying proposals after a delay
+     * has timed out.
+     */
     private static final int MAX_PAUSE_FACTOR = 1024;
 
     /**
-     * The number of callers that were answered since the last batch was let through to the log, and have not proposed
-     * again yet.
+     * The number of callers that are expected to propose soon, because their previous proposal was just committed.
+     * Reset to 0 whenever waiting proposals are allowed into the log.
      */
     private int expectedCallers;
 
     /**
-     * The number of proposals that arrived since the last batch was let through to the log. Older proposals are not
-     * delayed again, even if they did not all fit into that batch.
+     * The number of proposals that arrived after {@code releasedNanos}, when waiting proposals were last allowed into
+     * the log. If more than this number are waiting, some are left over from then, and must not be delayed twice.
      */
     private int arrived;
 
     /** The time by which the callers whose proposals were just committed are expected to propose again. */
     private long returnNanos;
 
-    /** The time at which the last batch of proposals was let through to the log. */
+    /** The last time that {@link #shouldWait} allowed waiting proposals into the log. */
     private long releasedNanos;
 
-    /** Whether proposals are being delayed. The next two fields hold when the delay began and when it must end. */
+    /**
+     * Whether proposals are being delayed. If so, the delay runs from {@code waitStartNanos} to {@code waitEndNanos}.
+     */
     private boolean waiting;
 
     private long waitStartNanos;
     private long waitEndNanos;
 
     /**
-     * The back-off after proposals were delayed in vain: no proposal is delayed for this many times the length of that
-     * delay. The factor grows quickly when delays are in vain, and shrinks slowly when they produce larger batches.
+     * A back-off factor. If a delay times out before the expected proposals arrive, it was wasted. No proposal is then
+     * delayed for this factor times the wasted time. A wasted delay quadruples the factor, and a successful one halves
+     * it.
      */
     private int pauseFactor = 1;
 

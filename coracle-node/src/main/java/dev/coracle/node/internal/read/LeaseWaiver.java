@@ -24,8 +24,8 @@ public final class LeaseWaiver {
     }
 
     /**
-     * Tells whether a heartbeat's context ends with this class's one-byte mark. The Raft core's own contexts have 0 or
-     * 8 bytes, so a marked context has 1 or 9.
+     * Tells whether the context of a heartbeat or its reply ends with the waiver byte, by which a leader renounces its
+     * lease. The Raft core's own contexts have 0 or 8 bytes, so a context with a waiver has 1 or 9.
      */
     static boolean isIn(Bytes context) {
         int last = context.length() - 1;
@@ -33,8 +33,8 @@ public final class LeaseWaiver {
     }
 
     /**
-     * Removes this class's one-byte mark from the context of a heartbeat reply, so that the Raft core recognizes its
-     * own context. Other messages are returned unchanged.
+     * Restores the Raft core's own context in a heartbeat reply, by removing the byte that {@link #addTo} appended to
+     * the heartbeat. Other messages are returned unchanged.
      */
     public static Message removeFrom(Message message) {
         if (!(message instanceof Message.HeartbeatReply reply) || !isIn(reply.context())) {

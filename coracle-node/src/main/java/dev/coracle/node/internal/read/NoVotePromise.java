@@ -18,8 +18,8 @@ public final class NoVotePromise {
     private final int electionTicks;
 
     /**
-     * The tick of the last message from the leader. This node grants no vote for one election timeout after it. A
-     * restart counts as such a message, but the first start of a new node does not.
+     * The tick at which this node last heard from its leader or restarted. It grants no vote for one election timeout
+     * from then. The first start of a new node does not count as a restart.
      */
     private long promisedAtTick;
 
@@ -73,9 +73,9 @@ public final class NoVotePromise {
     }
 
     /**
-     * Lets this node vote before the election timeout has passed, if no leader lease can depend on it, and returns
-     * whether it did. The leader must have renounced its lease in a heartbeat of this term. Also, no ordinary heartbeat
-     * may have arrived for an election timeout.
+     * Lets this node vote at once, without waiting for the election timeout, if no leader lease can depend on its not
+     * voting. Returns whether it did. There are two conditions. A heartbeat of this term carried a {@link LeaseWaiver},
+     * by which the leader renounces its lease. And no heartbeat without a waiver has arrived for one election timeout.
      */
     public boolean maybeRelease() {
         boolean free = waivedTerm == core.term() && ticks.now() - leasedAtTick >= electionTicks;
@@ -96,8 +96,9 @@ public final class NoVotePromise {
     }
 
     /**
-     * Removes the context from a heartbeat reply, so that the reply cannot confirm a lease. This is for a node that has
-     * no durable hard state yet: after a crash, it would consider itself new and vote at once.
+     * Removes the context from a heartbeat reply, so that the leader cannot base a lease on the reply. A node needs
+     * this until its first hard state is durable. If it crashed before that, it would restart as a new node, and could
+     * vote while the lease still runs.
      */
     public Message withoutLeaseConfirmation(Message message) {
         return lease.isEnabled() && message instanceof Message.HeartbeatReply reply

@@ -21,8 +21,8 @@ public final class OpenRequests {
     private final RequestQueue queue;
 
     /**
-     * All tracked requests, by deadline, until {@link #forget} is called for them. Nothing else times out a request
-     * that never gets an answer.
+     * All tracked requests, ordered by deadline. A request stays here until {@link #forget} is called for it. This is
+     * the only timeout for a request that never gets an answer.
      */
     private final DeadlineWheel wheel;
 
@@ -35,7 +35,7 @@ public final class OpenRequests {
      */
     private final ArrayDeque<Request<?>> waitingForLeader = new ArrayDeque<>();
 
-    /** The number of requests that have timed out since the waiting queues were last cleared of such requests. */
+    /** The number of requests that have timed out since {@link #sweepWaiting} last removed expired requests. */
     private int expiredCount;
 
     /**
@@ -149,8 +149,8 @@ public final class OpenRequests {
     }
 
     /**
-     * Removes expired requests from the waiting queues when up to half of the queued requests may have expired.
-     * Otherwise they would pile up while there is no leader.
+     * Removes expired requests from {@code waiting} and {@code waitingForLeader}, where they would pile up while there
+     * is no leader. Scans these queues only if the number of timeouts since the last scan exceeds half their length.
      */
     private void sweepWaiting() {
         if (expiredCount > (waiting.size() + waitingForLeader.size()) / 2) {

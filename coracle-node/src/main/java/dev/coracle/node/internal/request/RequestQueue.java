@@ -45,8 +45,8 @@ public final class RequestQueue {
                     Failures.of(Failure.Kind.OVERLOADED, "the queue of " + queue.capacity() + " requests is full"));
             return;
         }
-        // Check again, because the node may have stopped since the first check. The event loop may then never see this
-        // request, or may already have proposed it.
+        // The node may have stopped while this request was being queued. The event loop may then never see the request,
+        // or may already have proposed it.
         if (lifecycle.hasStopped()) {
             request.fail(
                     request instanceof Request.Replicated<?>
@@ -66,9 +66,7 @@ public final class RequestQueue {
         return queue.poll();
     }
 
-    /**
-     * Subtracts the size of ended requests from the total size of unfinished requests, which makes room for new ones.
-     */
+    /** Makes room for new requests, after requests with a total size of {@code bytes} have ended. */
     void release(long bytes) {
         openBytes.addAndGet(-bytes);
     }

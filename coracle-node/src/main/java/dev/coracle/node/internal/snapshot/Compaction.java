@@ -15,8 +15,8 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class Compaction {
     /**
-     * Limits the log that is kept for a follower which was sent a snapshot but is not catching up. The limit is this
-     * many times the setting {@code snapshotBytes}.
+     * A leader keeps log entries for a follower that was sent a snapshot. If that follower stops catching up, the
+     * entries are limited to this many times the setting {@code snapshotBytes}.
      */
     private static final int STALLED_FACTOR = 8;
 
@@ -67,8 +67,8 @@ public final class Compaction {
     }
 
     /**
-     * Records that the log has a newer snapshot of this size, so that the next {@link #compact} discards the entries
-     * that it covers.
+     * Notes that the log has recorded a new snapshot, whose size is {@code bytes}. The next {@link #compact} then
+     * discards the entries that the snapshot covers.
      */
     void snapshotAdvanced(long bytes) {
         hasNewSnapshot = true;
@@ -103,9 +103,9 @@ public final class Compaction {
         long end = log.snapshotMetadata().index() + 1;
         long first = firstForCatchUp();
         Status status = core.status();
-        // Stop keeping entries for a follower only when a new snapshot is taken and the follower needs nothing before
-        // the index "first". Reaching the previous snapshot is not enough, since the next compaction could leave it
-        // behind again.
+        // A follower that was sent a snapshot has entries kept for it until it has caught up. Decide that only right
+        // after a new snapshot, when "first" is the oldest entry that the log keeps anyway. Between snapshots the
+        // follower could seem to have caught up, and then lose entries that it needs in the next compaction.
         receivers.update(status, hasNewSnapshot ? first : Long.MAX_VALUE);
         long kept = first;
         for (Status.PeerProgress peer : status.progress()) {
@@ -124,8 +124,8 @@ public final class Compaction {
     }
 
     /**
-     * Returns the index of the oldest entry to keep, taking one more peer into account. If the peer lacks entries
-     * before {@code kept}, the result is lowered to include them, provided that they do not take too much space.
+     * Returns the index of the oldest entry to keep, given that the entries from {@code kept} on are kept anyway. The
+     * result is lower than {@code kept} if the peer lacks earlier entries, and those do not take too much space.
      */
     private long keepFor(Status.PeerProgress peer, long kept, long end) {
         long bytes = settings.checkpoints ? stateBytes : 0;
@@ -140,8 +140,8 @@ public final class Compaction {
             mayLack = receiver.needed;
             lacks = receiver.needed;
         }
-        // The entries kept for a peer must not be larger than the log's remaining free space. So they never use more
-        // than half of the space that is available to them.
+        // Keep no more bytes for a peer than the log has free. The kept entries use disk space themselves, so they take
+        // at most half of the space that would be free without them.
         bytes = Math.min(bytes, store.spareBytes());
         long low = Math.max(mayLack, log.firstIndex());
         if (bytes <= 0 || low >= kept || low > lacks) {

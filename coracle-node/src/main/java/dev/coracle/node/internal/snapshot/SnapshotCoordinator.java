@@ -131,8 +131,8 @@ public final class SnapshotCoordinator {
     public void onRecorded(SnapshotMetadata snapshot) {
         // The snapshot is ignored if a newer one from the leader was recorded in the meantime.
         if (log.advanceSnapshot(snapshot)) {
-            // Take the larger size rather than the sum, because both sizes may include the state machine's own snapshot
-            // files.
+            // Estimate the size of the state. The state machine's own snapshot files may be counted in writtenBytes()
+            // as well as in snapshotFileBytes(), so take the larger value rather than the sum.
             compaction.snapshotAdvanced(Math.max(schedule.writtenBytes(), stateMachine.snapshotFileBytes()));
         }
         cleanup.onInUse(snapshot.id());
@@ -175,7 +175,8 @@ public final class SnapshotCoordinator {
     }
 
     /**
-     * Schedules a new snapshot if the snapshot store needs the disk space that replacing the current one would free.
+     * Schedules a new snapshot if the snapshot store is short of disk space, and replacing the current snapshot would
+     * free some.
      */
     public void replaceIfStoreNeedsRoom() {
         if (snapshotStore.takeDemandForRoom(group)) {
@@ -193,8 +194,8 @@ public final class SnapshotCoordinator {
     }
 
     private void beginCleaning() {
-        // Wait while the Raft core has pending output or a snapshot is in progress. In either case a stored snapshot
-        // that looks unused may be about to enter the log, and must not be deleted.
+        // Delete no snapshots while the Raft core has an unhandled Ready, or while a snapshot is in progress. In either
+        // case a stored snapshot may look unused only because the log has not recorded it yet.
         if (cleanup.isDue() && !core.hasReady() && !schedule.isUnderWay()) {
             handToSnapshotWriter(cleanup.begin());
         }
@@ -220,7 +221,8 @@ public final class SnapshotCoordinator {
             if (fault == null) {
                 handToSnapshotWriter(new SnapshotWork.Verify(newest));
             } else {
-                // A new snapshot would have the same fault, so fail the requests instead of taking one.
+                // The state machine reports a fault in its snapshots, which a new snapshot would have too. So fail the
+                // waiting snapshot requests instead of taking one.
                 endSnapshot(fault, newest);
             }
         } else if (due) {

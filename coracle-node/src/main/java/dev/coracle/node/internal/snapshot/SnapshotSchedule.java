@@ -12,7 +12,10 @@ import java.util.List;
  * progress. Used only by the node's event loop.
  */
 public final class SnapshotSchedule {
-    /** Snapshots up to this size are cheap, so {@code snapshotGrowthPercent} does not delay the next one. */
+    /**
+     * The size up to which a snapshot is cheap. After such a snapshot, the next one is not postponed by the setting
+     * {@code snapshotGrowthPercent}.
+     */
     static final long SMALL_BYTES = 4 << 20;
 
     private final long everyEntries;
@@ -21,8 +24,9 @@ public final class SnapshotSchedule {
     private final int growthPercent;
 
     /**
-     * Whether reaching {@code snapshotEntries} triggers a snapshot regardless of {@code snapshotGrowthPercent}. That is
-     * so if the application set the former but not the latter. The next field does the same for {@code snapshotBytes}.
+     * Whether a snapshot is due after {@code snapshotEntries} entries, even if the log has not yet grown by
+     * {@code snapshotGrowthPercent}. True if the application set {@code snapshotEntries} and left the percentage at its
+     * default. {@code exactBytes} does the same for {@code snapshotBytes}.
      */
     private final boolean exactEntries;
 
@@ -30,8 +34,8 @@ public final class SnapshotSchedule {
     private final long verifyDelayNanos;
 
     /**
-     * The waiting snapshot requests, in ascending order of {@code minIndex}. Invariant: a request succeeds only with a
-     * durable snapshot whose index is at least the request's {@code minIndex}.
+     * The waiting snapshot requests, sorted by {@code minIndex}, the log index that a request's snapshot must cover.
+     * Invariant: a request succeeds only with a durable snapshot that covers that index.
      */
     private final List<Request.TakeSnapshot> waiting = new ArrayList<>();
 
@@ -61,8 +65,8 @@ public final class SnapshotSchedule {
     private boolean obsolete;
 
     /**
-     * Whether sending a snapshot has failed since the newest one was taken or last checked. If so, the node checks at
-     * {@code verifyAtNanos} that the snapshot is still readable.
+     * Whether a transfer of the newest snapshot has failed, possibly because the snapshot is damaged. If so, the node
+     * checks at {@code verifyAtNanos} that it is readable. Starting that check or a new snapshot clears this flag.
      */
     private boolean transferFailed;
 
@@ -162,8 +166,8 @@ public final class SnapshotSchedule {
     }
 
     /**
-     * Schedules a new snapshot, because a member needs one but is not in the newest snapshot's configuration. Does
-     * nothing while a snapshot is in progress.
+     * Schedules a new snapshot, because the newest one predates a member that needs it. A member ignores a snapshot
+     * whose configuration does not include it. Does nothing while a snapshot is in progress.
      */
     void demand() {
         demanded = !underWay;

@@ -50,8 +50,8 @@ public final class Recovery {
         long term = hardState.term();
         long vote = hardState.vote();
         if (lastTerm > term) {
-            // The crash came after the entries were written but before their term's hard state. This node cannot have
-            // sent a vote in that term.
+            // The node crashed after writing entries of a new term, but before writing that term to its hard state. A
+            // vote is sent only once it is stored, so this node has not voted in the new term.
             term = lastTerm;
             vote = RawNode.NONE;
         }

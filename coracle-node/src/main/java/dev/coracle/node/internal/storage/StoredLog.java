@@ -76,7 +76,7 @@ public final class StoredLog implements Storage {
 
     /**
      * The disk reads in progress, keyed by the id of the follower that needs the entries. A read for the state machine
-     * has the key {@link RawNode#APPLY_THREAD}. The next map holds the finished reads under the same keys.
+     * has the key {@link RawNode#APPLY_THREAD}. Finished reads move to {@code fetched}, under the same keys.
      */
     private final Map<Long, FetchWork> fetching = new LinkedHashMap<>();
 
@@ -116,8 +116,8 @@ public final class StoredLog implements Storage {
     }
 
     /**
-     * Returns the commit index that was on disk at startup. {@link Recovery} may have put a higher one into
-     * {@link #recoveredState}.
+     * Returns the commit index that was on disk at startup. {@link Recovery} may have deduced a higher commit index
+     * from the log; {@link #recoveredState} has that one.
      */
     public long storedCommit() {
         return storedCommit;
@@ -128,8 +128,8 @@ public final class StoredLog implements Storage {
     }
 
     /**
-     * Makes the entries before the recovered snapshot available again, as far as they are still on disk. Call this
-     * once, after the Raft core is created, because a new core treats every entry in the log as not yet applied.
+     * Extends the log backwards, to include the entries that the startup snapshot covers but that are still on disk.
+     * Call this once, after the Raft core is created. A new core would treat those entries as not yet applied.
      */
     public void includeRetained() {
         List<EntryId> retained = store.retainedTerms(settings.group);
@@ -138,8 +138,8 @@ public final class StoredLog implements Storage {
         }
         terms = TermIndex.of(retained, lastIndex());
         Check.that(terms.holds(snapshot.id()), "the retained entries do not lead to snapshot %d", snapshot.index());
-        // Always treat entry 1 as compacted, so that a new member always starts from the snapshot. Operators rely on
-        // this to get past an old command that can no longer be applied.
+        // Treat entry 1 as compacted even if it is on disk, so that a new member is sent a snapshot instead of
+        // replaying the whole log. Operators rely on this when an old command can no longer be applied.
         terms.compact(1);
     }
 
@@ -175,8 +175,8 @@ public final class StoredLog implements Storage {
     }
 
     /**
-     * Tells whether enough entries were appended since the last {@link #evictUsed} to make another eviction from the
-     * cache worth its cost.
+     * Tells whether {@link #evictUsed} is worth calling. Evicting from the cache is costly, so this is true only after
+     * enough new entries were appended.
      */
     public boolean mayHoldUsedEntries() {
         return settings.usedLogCacheBytes < settings.logCacheBytes
@@ -185,8 +185,8 @@ public final class StoredLog implements Storage {
     }
 
     /**
-     * Shrinks the cache by evicting entries up to {@code index}, which neither a follower nor the state machine still
-     * needs. Evicting them early saves the garbage collector from copying them.
+     * Shrinks the cache by evicting entries up to {@code index}. Neither a follower nor the state machine needs those
+     * entries any more, and evicting them early saves the garbage collector from copying them.
      */
     public void evictUsed(long index) {
         newBytes = 0;

@@ -15,8 +15,8 @@ public final class FetchWork {
     public final long maxSize;
 
     /**
-     * Whether these entries are dispensable, because a snapshot can be sent instead. If so, a failure to read them does
-     * not stop the node.
+     * Whether the node can do without the requested entries, by sending the follower a snapshot instead. If so, a
+     * failure to read them does not stop the node.
      */
     public final boolean optional;
 

@@ -17,8 +17,8 @@ public sealed interface SnapshotWork {
      * Tells the snapshot writer to delete snapshots.
      *
      * @param unrecorded the snapshots to delete because they were stored but never used
-     * @param newest surplus snapshots older than this one are deleted, or null for no purge
-     * @param wanted a snapshot to look for afterwards, so that the result can tell whether it still exists, or null
+     * @param newest the snapshot up to which the store is purged of old snapshots; null to skip the purge
+     * @param wanted a snapshot to look for after the deletions, or null; {@link Cleaned} reports whether it exists
      */
     record Clean(
             List<EntryId> unrecorded,
