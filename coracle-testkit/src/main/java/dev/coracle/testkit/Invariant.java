@@ -149,5 +149,10 @@ public enum Invariant {
      * After a change of leader, locks can be acquired and released about as soon as ordinary writes succeed again,
      * however long their lease TTL is.
      */
-    LOCKS_FOLLOW_THE_LEADER
+    LOCKS_FOLLOW_THE_LEADER,
+    /**
+     * A store grows only as far as the smallest heap that its leader knows allows. When it is full, keys can be deleted,
+     * and it then grows again.
+     */
+    STATE_FITS_HEAPS
 }

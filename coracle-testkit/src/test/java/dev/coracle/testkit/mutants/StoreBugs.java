@@ -50,6 +50,12 @@ final class StoreBugs {
                     "requests.once(new Request.Write(Op.all(",
                     "requests.propose(new Request.Write(Op.all("),
             bug(
+                    "a leader accepts growth when a heap is full",
+                    Invariant.STATE_FITS_HEAPS,
+                    "member/GrowthGate.java",
+                    "tightest.freeBytes(state) <= 0",
+                    "false"),
+            bug(
                     "a cursor skips the revision that wakes it",
                     Invariant.WATCHES_COMPLETE,
                     "member/Waiters.java",

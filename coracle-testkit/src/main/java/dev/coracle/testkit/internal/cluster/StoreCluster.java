@@ -1,5 +1,6 @@
 package dev.coracle.testkit.internal.cluster;
 
+import dev.coracle.Heap;
 import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
 import dev.coracle.StateMachine;
@@ -12,6 +13,7 @@ import dev.coracle.store.internal.model.Reply;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.wire.Wire;
 import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.world.Host;
 import dev.coracle.testkit.internal.world.Processes;
 import dev.coracle.testkit.internal.world.SimProcess;
 import java.time.Duration;
@@ -19,6 +21,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /** A {@link Cluster} whose members run a {@link Store}. */
@@ -32,6 +35,7 @@ public final class StoreCluster {
     private final Map<Integer, Store> members = new HashMap<>();
 
     private BiConsumer<SimProcess, Store> afterStart = (process, store) -> {};
+    private Function<Host, Heap> heaps = host -> Heap.UNKNOWN;
 
     /** Creates a cluster in which no member runs yet. */
     public StoreCluster(
@@ -44,6 +48,7 @@ public final class StoreCluster {
         cluster =
                 new Cluster<>(processes, Wire.REQUESTS, Wire.REPLIES, host -> new StoreMachine(host.clock()), settings);
         cluster.setBuilders((host, machine) -> {
+            Objects.requireNonNull(host.process()).setHeap(heaps.apply(host));
             var builder = Raft.builder(machine, Wire.REQUESTS, Wire.REPLIES);
             ((StoreMachine) machine).configure(builder);
             return builder;
@@ -54,9 +59,7 @@ public final class StoreCluster {
     private void open(int host) {
         SimProcess process = processes.process(host);
         World world = process.world();
-        StoreMachine machine =
-                (StoreMachine) Objects.requireNonNull(cluster.machine(host)).machine();
-        StoreMember member = new StoreMember(Objects.requireNonNull(cluster.member(host)), machine, world);
+        StoreMember member = new StoreMember(Objects.requireNonNull(cluster.member(host)), machine(host), world);
         Store store = new DefaultStore(member, world, leaseTtl, Timing.REQUEST_TIMEOUT);
         members.put(host, store);
         afterStart.accept(process, store);
@@ -65,6 +68,16 @@ public final class StoreCluster {
     /** Sets a callback that gets the process and the store of each member that has started. */
     void setAfterStart(BiConsumer<SimProcess, Store> listener) {
         afterStart = listener;
+    }
+
+    /** Sets the function that chooses a member's heap at each start. Without it, members state no heap. */
+    public void setHeaps(Function<Host, Heap> chooser) {
+        heaps = chooser;
+    }
+
+    /** Returns the state machine of the last member that was started on a host. */
+    public StoreMachine machine(int host) {
+        return (StoreMachine) Objects.requireNonNull(cluster.machine(host)).machine();
     }
 
     public Cluster<?, ?> cluster() {

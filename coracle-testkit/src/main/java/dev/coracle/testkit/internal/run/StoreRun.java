@@ -5,6 +5,7 @@ import dev.coracle.ClusterKind;
 import dev.coracle.node.NodeView;
 import dev.coracle.store.internal.member.StoreMachine;
 import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.model.State;
 import dev.coracle.testkit.Fault;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.SeedReport;
@@ -38,11 +39,13 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the simulation of a store for one seed, with application threads ({@link Users}) that call it under faults.
  * Afterwards, all lock keys left by dead processes or abandoned calls must disappear. In some runs the cluster is then
- * restored to an older state once or twice, while the threads go on. The run ends with a {@link FailoverTrial}.
+ * restored to an older state once or twice, while the threads go on. The run ends with a {@link FailoverTrial}. If the seed is divisible by three, the members have
+ * {@link SmallHeaps}.
  */
 public final class StoreRun implements SeedRun {
     /**
@@ -80,6 +83,10 @@ public final class StoreRun implements SeedRun {
     private final Processes processes;
     private final Users users;
     private final StoreProcesses storeProcesses;
+
+    /** Null if the members state no heaps. */
+    private final @Nullable SmallHeaps smallHeaps;
+
     private final RunSteps steps;
     private final Operator operator;
     private final Nemesis nemesis;
@@ -104,6 +111,7 @@ public final class StoreRun implements SeedRun {
         int catchUpEntries = random.nextInt(50);
         // In a quarter of the runs, clocks jump and clients delete each other's lock keys.
         boolean breaksLeases = random.nextInt(4) == 0;
+        boolean statesHeaps = seed % 3 == 0;
         processes = new Processes(random.nextLong());
         stores = new StoreCluster(
                 processes,
@@ -118,11 +126,15 @@ public final class StoreRun implements SeedRun {
             processes.setDiary(diary);
         }
         users = new Users(
-                new ClusterContext(), random.split(), new Users.Rules(ttl, Timing.REQUEST_TIMEOUT, breaksLeases));
+                new ClusterContext(),
+                random.split(),
+                new Users.Rules(ttl, Timing.REQUEST_TIMEOUT, breaksLeases, statesHeaps));
         cluster.machineChecker()
-                .setAfterApply(
-                        (command, machine) -> users.onApplied((Request) command, ((StoreMachine) machine).state()));
+                .setAfterApply((command, machine) -> onApplied((Request) command, ((StoreMachine) machine).state()));
         storeProcesses = new StoreProcesses(stores, 2 + random.nextInt(2), users::add);
+        smallHeaps = statesHeaps
+                ? new SmallHeaps(stores, random.split(), (host, done) -> write(host, index -> done.run()))
+                : null;
         steps = new RunSteps(cluster, count, random);
         operator = steps.operator();
 
@@ -149,6 +161,13 @@ public final class StoreRun implements SeedRun {
         holderFaults = new HolderFaults(cluster, storeProcesses, faults, ttl, breaksLeases);
     }
 
+    private void onApplied(Request command, State state) {
+        users.onApplied(command, state);
+        if (smallHeaps != null) {
+            smallHeaps.onApplied(command, state);
+        }
+    }
+
     @Override
     public SeedReport run() {
         runFaults();
@@ -157,6 +176,9 @@ public final class StoreRun implements SeedRun {
         for (int i = 0; i < losses; i++) {
             loseCluster();
             settle();
+        }
+        if (smallHeaps != null) {
+            smallHeaps.fillAndEmpty(operator);
         }
         new FailoverTrial(stores, operator, random.split()).run(faults);
         RunSteps.requireLinearizable(new MapModel(), users.mapHistory());

@@ -6,6 +6,7 @@ import dev.coracle.store.Lease;
 import dev.coracle.store.Op;
 import dev.coracle.store.Result;
 import dev.coracle.store.Span;
+import dev.coracle.store.StoreCapacity;
 import dev.coracle.store.StoreLimits;
 import dev.coracle.store.StoreMap;
 import dev.coracle.store.StoreStatus;
@@ -14,6 +15,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SplittableRandom;
 
 /** Random client operations on leases, on expiring keys and on the store as a whole, with checks of their results. */
@@ -119,7 +121,10 @@ final class KeyOperations {
                 user.join(
                         "Keys.compact/1",
                         user.keys().compact(anyRecent(user, random).revision()));
-            case 1 -> checkStatus(user);
+            case 1 -> {
+                checkCapacity(user);
+                checkStatus(user);
+            }
             default -> {
                 long historyBytes = MIN_HISTORY_BYTES << random.nextInt(2);
                 if (random.nextInt(8) == 0) {
@@ -128,6 +133,18 @@ final class KeyOperations {
                 }
                 setLimits(user, new StoreLimits(StoreLimits.DEFAULTS.liveBytes(), historyBytes));
             }
+        }
+    }
+
+    /** Only a member knows the capacity. It has a limit only if heaps are stated, and refuses growth at that limit. */
+    private void checkCapacity(User user) {
+        Optional<StoreCapacity> capacity = user.local("Store.capacity/0", user.store.capacity());
+        boolean wrongLimit = capacity.filter(known -> known.heapLimitBytes() > 0)
+                .filter(known -> !rules.smallHeaps()
+                        || (known.heapUsedBytes() >= known.heapLimitBytes() && !known.growthRefused()))
+                .isPresent();
+        if (wrongLimit || capacity.isPresent() != user.store.member().isPresent()) {
+            context.violated(Invariant.STORE_CONTRACT, user + " is told the capacity " + capacity);
         }
     }
 

@@ -31,8 +31,9 @@ public final class Users {
      * @param ttl the TTL of the processes' leases
      * @param breaksLeases whether the run breaks the assumptions of leases: clocks jump, and clients delete each
      *     other's lock keys
+     * @param smallHeaps whether the members state small heaps, which the users fill
      */
-    public record Rules(Duration ttl, Duration requestTimeout, boolean breaksLeases) {
+    public record Rules(Duration ttl, Duration requestTimeout, boolean breaksLeases, boolean smallHeaps) {
         /**
          * Returns the shortest simulated time that a member can measure as {@code time}. It is shorter than
          * {@code time}, because a member's clock may run up to 10% fast.
@@ -57,6 +58,7 @@ public final class Users {
     private final MapOperations maps;
     private final KeyOperations keys;
     private final WatchOperations watches;
+    private final FillOperations fills;
     private final List<User.Operation> operations;
     private final List<Generation> generations = new ArrayList<>(List.of(new Generation(0)));
     private final List<UserProcess> processes = new ArrayList<>();
@@ -72,8 +74,10 @@ public final class Users {
         maps = new MapOperations(context);
         keys = new KeyOperations(context, rules);
         watches = new WatchOperations(context);
+        fills = new FillOperations(context);
+        List<User.Operation> filling = rules.smallHeaps ? fills.all() : List.of();
         LockOperations locks = new LockOperations(context, holds, rules, () -> !active);
-        operations = Stream.of(locks.all(), maps.all(), keys.all(), watches.all())
+        operations = Stream.of(locks.all(), maps.all(), keys.all(), watches.all(), filling)
                 .flatMap(List::stream)
                 .toList();
     }
@@ -197,6 +201,7 @@ public final class Users {
                 keys.onDeleted(event.entry().key());
             } else {
                 holds.onPut(event.entry().key());
+                fills.onPut(event.entry().key());
             }
         });
         holds.checkLeases(state, rules.ttl);

@@ -1,6 +1,7 @@
 package dev.coracle.testkit.internal.world;
 
 import dev.coracle.Caller;
+import dev.coracle.Heap;
 import dev.coracle.Network;
 import dev.coracle.World;
 import dev.coracle.node.Agent;
@@ -57,6 +58,7 @@ public final class SimProcess {
     private final Consumer<SimProcess> afterTurn;
     private final Consumer<BooleanSupplier> passTime;
     private @Nullable RaftNode node;
+    private Heap heap = Heap.UNKNOWN;
     private boolean ended;
     private long pausedUntilNanos;
 
@@ -117,6 +119,11 @@ public final class SimProcess {
 
     public World world() {
         return world;
+    }
+
+    /** Sets the heap that this process states. Call it before a member starts. No memory is really limited. */
+    public void setHeap(Heap stated) {
+        heap = stated;
     }
 
     public Host host() {
@@ -399,6 +406,11 @@ public final class SimProcess {
         @Override
         public void runToEnd(String name, Runnable task) {
             after(handOff(), task);
+        }
+
+        @Override
+        public Heap heap() {
+            return heap;
         }
 
         @Override
