@@ -21,9 +21,6 @@ final class GrowthGate {
     /** The cost of what may be written before a member has been asked for its heap. */
     private static final long UNASKED_BYTES = 16 << 20;
 
-    /** Writes up to this cost, such as those of locks, have room that larger ones cannot take. */
-    private static final long SMALL_BYTES = 16 << 10;
-
     /** Only nested transactions with thousands of puts cost more than this. The heap's reserve holds any other command. */
     private static final long HUGE_BYTES = 24 << 20;
 
@@ -141,8 +138,7 @@ final class GrowthGate {
     private boolean hasRoom(long cost, long otherBytes, State state) {
         for (HeapBudget budget : budgets) {
             long taken = otherBytes + state.history().compactable().on(budget.heap());
-            long extra = cost <= SMALL_BYTES ? budget.leastHistoryBytes() : 0;
-            if (taken >= budget.historyBytes(state) + extra) {
+            if (taken >= budget.roomBeside(cost, state)) {
                 return false;
             }
         }

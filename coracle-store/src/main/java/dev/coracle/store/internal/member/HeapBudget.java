@@ -26,6 +26,9 @@ record HeapBudget(long member, Heap heap, long sessionBytes, boolean alone) {
     /** What deleting a key takes, until the history is compacted. */
     private static final long DELETION_BYTES = 136;
 
+    /** Writes up to this cost, such as those of locks, have room that larger ones cannot take. */
+    private static final long SMALL_BYTES = 16 << 10;
+
     /** What the newest keys and the leases take. */
     long usedBytes(State state) {
         return state.live().on(heap) + (alone ? DELETION_BYTES * state.keys().size() : 0);
@@ -48,6 +51,11 @@ record HeapBudget(long member, Heap heap, long sessionBytes, boolean alone) {
         return Math.max(stateBytes() - usedBytes(state), leastHistoryBytes());
     }
 
+    /** How much of that others may have taken before a write of this {@link WriteCost} must wait. */
+    long roomBeside(long cost, State state) {
+        return historyBytes(state) + (cost <= SMALL_BYTES ? leastHistoryBytes() : 0);
+    }
+
     /** Watches need some history, even if the store is too large for the heap. */
     long leastHistoryBytes() {
         return heap.maxBytes() / 32;
@@ -65,7 +73,8 @@ record HeapBudget(long member, Heap heap, long sessionBytes, boolean alone) {
     /** The heap and its limit, for the middle of a sentence. */
     String describe() {
         return "the heap of node " + Long.toUnsignedString(member) + " has " + sizeOf(heap.maxBytes())
-                + ", of which " + (sessionBytes == 0 ? "" : "results kept for clients take " + sizeOf(sessionBytes) + ", and ")
+                + ", of which "
+                + (sessionBytes == 0 ? "" : "results kept for clients take " + sizeOf(sessionBytes) + ", and ")
                 + "keys, values and leases may take " + sizeOf(limitBytes());
     }
 

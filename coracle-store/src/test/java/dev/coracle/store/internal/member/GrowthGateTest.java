@@ -13,10 +13,13 @@ import dev.coracle.store.Shape;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreLimits;
 import dev.coracle.store.internal.client.Cluster;
+import dev.coracle.store.internal.model.Reply;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.State;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -55,7 +58,9 @@ class GrowthGateTest {
     private static Op nested(int depth, int number) {
         return depth == 0
                 ? put(number, 0)
-                : Op.all(IntStream.range(0, 40).mapToObj(i -> nested(depth - 1, 40 * number + i)).toArray(Op[]::new));
+                : Op.all(IntStream.range(0, 40)
+                        .mapToObj(i -> nested(depth - 1, 40 * number + i))
+                        .toArray(Op[]::new));
     }
 
     private void apply(Request request) {
@@ -121,6 +126,27 @@ class GrowthGateTest {
     }
 
     @Test
+    void aFollowersOwnWritesWaitWhileOthersTakeTheirRoom() {
+        fill();
+        leads = false;
+        OwnWrites own = new OwnWrites(gate);
+        CompletableFuture<Reply> first = new CompletableFuture<>();
+        Predicate<Request> passes = request ->
+                !own.pace(request, machine.state(), CompletableFuture::new).isDone();
+        assertThat(own.pace(write(put(0, 100_000)), machine.state(), () -> first))
+                .isSameAs(first);
+        assertThat(passes).rejects(write(put(1, 100_000)));
+        assertThat(passes).accepts(write(Op.put("lock/1", "")), write(Op.delete(Span.all())));
+
+        first.cancel(false);
+        assertThatThrownBy(() -> own.pace(write(put(1, 100_000)), machine.state(), () -> {
+                    throw new OutOfMemoryError();
+                }))
+                .isInstanceOf(OutOfMemoryError.class);
+        assertThat(passes).accepts(write(put(1, 100_000)));
+    }
+
+    @Test
     void aLeaderThatStillAppliesItsLogTakesNoGrowth() {
         GrowthGate starting = new StoreMachine(() -> 0).gate();
         starting.open(() -> true);
@@ -153,7 +179,9 @@ class GrowthGateTest {
     @Test
     void aTransactionThatWouldEndAHeapByItselfIsRefused() {
         Request huge = write(nested(3, 0));
-        assertThatThrownBy(() -> run(huge)).hasMessageStartingWith(Cluster.FULL).hasMessageContainingAll("node 2", "split");
+        assertThatThrownBy(() -> run(huge))
+                .hasMessageStartingWith(Cluster.FULL)
+                .hasMessageContainingAll("node 2", "split");
         gate.setBudgets(List.of(budget(1, 1024, false)), true);
         assertThat(isHeldBack(huge)).isFalse();
     }
