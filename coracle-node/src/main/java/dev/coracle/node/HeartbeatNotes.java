@@ -39,8 +39,10 @@ public interface HeartbeatNotes {
 
     /**
      * Returns the highest commit index that the application has found in the data passed to {@link #received}. The
-     * default is 0. A follower that waits for a snapshot gets no appends. So only this index tells the follower that it
-     * is behind, and not ready for requests.
+     * default is 0.
+     *
+     * <p>A follower uses this index to notice that it is behind, and so not ready for requests. Normally appends tell
+     * it the leader's commit index, but it gets no appends while it waits for a snapshot.
      */
     default long knownCommit() {
         return 0;

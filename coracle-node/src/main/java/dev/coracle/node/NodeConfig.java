@@ -278,11 +278,10 @@ public final class NodeConfig implements Cloneable {
         /**
          * Makes snapshots of a large state less frequent. Once a snapshot is larger than 4 MiB, the next one also waits
          * until the log has grown by this percentage of that snapshot's size. In return, a restart may have to apply
-         * that much more of the log.
+         * that much more of the log. The percentage must not be negative, and 0 disables the rule. The default is 50.
          *
-         * <p>The percentage must not be negative, and 0 disables the rule. The default is 50. If this method is not
-         * called, reaching an explicitly set {@link #snapshotEntries} or {@link #snapshotBytes} still triggers a
-         * snapshot at once.
+         * <p>If you set {@link #snapshotEntries} or {@link #snapshotBytes} but do not call this method, your limit
+         * takes priority: a snapshot is taken as soon as that limit is reached.
          */
         public Builder snapshotGrowthPercent(int value) {
             settings.snapshotGrowthPercent = value;
@@ -316,10 +315,10 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
-         * Sets the size of the in-memory cache of the newest log entries, which also never holds more than about 9,000
-         * entries. Older entries are read from disk when a lagging follower or the state machine needs them. The size
-         * must be positive. By default the cache holds up to 32 MiB while a follower or the state machine lags, and
-         * about 2 MiB otherwise.
+         * Sets the size of the in-memory cache of the newest log entries. Older entries are read from disk when a
+         * lagging follower or the state machine needs them. The size must be positive. By default the cache holds up to
+         * 32 MiB while a follower or the state machine lags, and about 2 MiB otherwise. Whatever its size, the cache
+         * holds at most about 9,000 entries.
          */
         public Builder logCacheBytes(long value) {
             settings.logCacheBytes = value;

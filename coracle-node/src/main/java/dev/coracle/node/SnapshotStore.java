@@ -77,9 +77,10 @@ public interface SnapshotStore {
     default void delete(long group, EntryId id) throws StorageException {}
 
     /**
-     * Tells whether the store asks this node to take a new snapshot in order to free disk space, and clears that
-     * request. A store asks when another snapshot did not fit, and replacing the node's current snapshot would make
-     * room. The node's event loop calls this, so it must not block.
+     * Tells whether the node should take a new snapshot in order to free disk space. The result is true only once for
+     * each such request of the store. A store makes the request when it has no room for an incoming snapshot, and
+     * replacing the node's current snapshot would free some. The node's event loop calls this method, so it must not
+     * block.
      */
     default boolean takeDemandForRoom(long group) {
         return false;

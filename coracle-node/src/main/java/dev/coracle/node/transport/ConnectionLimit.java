@@ -9,26 +9,33 @@ import org.jspecify.annotations.Nullable;
 /**
  * Limits the number of connections to a listening port, and decides which ones to evict. Thread-safe.
  *
- * <p>All ports of a process together use about half of the otherwise free file descriptors. A connection is safe from
- * eviction once it is admitted, that is, identified as a client's or a cluster member's and given room. Clients may use
- * two thirds of a port's limit. A member cannot be identified until its connection is accepted, so a full port keeps
- * accepting, and evicts a connection that is not admitted.
+ * <p>The limit depends on the file descriptors that the rest of the process leaves free. All ports together use about
+ * half of them. Clients may use two thirds of a port's limit.
+ *
+ * <p>A connection is <em>admitted</em> when the server has identified it as a client's or a cluster member's, and there
+ * is room for it. Admitted connections are never evicted. A full port keeps accepting, because any new connection may
+ * turn out to be a member's. To make room, the port evicts a connection that is not admitted.
  */
 public final class ConnectionLimit implements AutoCloseable {
     /** The number of open ports. It is static because all ports share the file descriptors of the process. */
     private static final AtomicInteger OPEN_PORTS = new AtomicInteger();
 
     /**
-     * Cluster members may use a sixth of a port's connection limit, or this many connections if that is more.
-     * {@code MIN_CANDIDATES} is the corresponding minimum for connections of neither a member nor an admitted client.
+     * A port has room for at least this many connections of cluster members. Members may use a sixth of the port's
+     * limit if that is more.
      */
     private static final int MIN_MEMBERS = 32;
 
+    /**
+     * A port that is below {@code maxConnections} evicts only if at least this many of its connections are not
+     * admitted. This gives new connections time to identify themselves.
+     */
     private static final int MIN_CANDIDATES = 8;
 
     /**
-     * Eviction needs at least this many connections that are not admitted as a client's or a member's. If there were
-     * fewer, each new connection would evict a recent one before that one could identify itself.
+     * A port that has reached {@code maxConnections} evicts only if at least this many of its connections are not
+     * admitted. Otherwise it rejects the new connection. With fewer to choose from, eviction would close recent
+     * connections before they could identify themselves.
      */
     private static final int MIN_TO_EVICT = 3;
 
@@ -38,9 +45,10 @@ public final class ConnectionLimit implements AutoCloseable {
     private final IntSupplier freeFiles;
     private final AtomicInteger openPorts;
 
-    // Guarded by this. Each open connection is in exactly one of the six sets below, oldest first. Only "silent",
-    // "speaking" and "refused" connections may be evicted. The largest of these three sets loses its oldest connection,
-    // so that a flood of one kind does not displace the other kinds.
+    // Each open connection is in exactly one of the six sets below, according to its state. The sets are ordered oldest
+    // first, and guarded by this object's lock. Only "silent", "speaking" and "refused" connections may be evicted.
+    // Eviction takes the oldest connection of the largest of these three sets, so that a flood of one kind does not
+    // displace the other kinds.
     private final Set<Place> silent = new LinkedHashSet<>();
     private final Set<Place> speaking = new LinkedHashSet<>();
     private final Set<Place> refused = new LinkedHashSet<>();
@@ -110,8 +118,9 @@ public final class ConnectionLimit implements AutoCloseable {
      */
     private void measure() {
         if (--usesUntilMeasurement < 0) {
-            // Split the file descriptors into one share for each port, plus one share that stays free. When all ports
-            // are full, their connections then use about half of the descriptors that were available.
+            // Take the free descriptors and those that this port holds. Split them into one share for each port, plus
+            // one share that stays free. A share shrinks as the other ports fill up. The limits settle where all ports
+            // together hold as many descriptors as remain free.
             long share = ((long) freeFiles.getAsInt() + held()) / (openPorts.get() + 1);
             limit = (int) Math.min(maxConnections, share);
             usesUntilMeasurement = limit / 16;

@@ -34,8 +34,9 @@ public final class OpenFiles {
         try {
             return system.getOpenFileDescriptorCount();
         } catch (InternalError e) {
-            // The JDK could not count the open descriptors, for which it needs /proc and one free descriptor. So if
-            // /proc exists, all descriptors are in use. Without /proc, as in a chroot, assume that half are in use.
+            // To count the open descriptors, the JDK needs /proc and one free descriptor. If /proc exists, the count
+            // must have failed because all descriptors are in use. Without /proc, as in a chroot, assume that half are
+            // in use.
             return Files.isDirectory(Path.of("/proc/self/fd")) ? limit : limit / 2;
         }
     }

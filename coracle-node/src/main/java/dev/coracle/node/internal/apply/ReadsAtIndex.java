@@ -37,8 +37,8 @@ public final class ReadsAtIndex {
     }
 
     /**
-     * Moves a waiting read to the state machine's queue if the entry that the read must see has been queued there. The
-     * read then runs after that entry is applied. Does this for all such reads.
+     * Moves reads to the state machine's queue once the entries that they must see are in that queue. Each read then
+     * runs after its entry is applied.
      */
     public void queueReached() {
         Request.ReadAt first = waiting.peek();

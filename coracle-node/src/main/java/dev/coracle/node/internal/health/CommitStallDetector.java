@@ -34,14 +34,14 @@ public final class CommitStallDetector {
     private long waitedTicks;
 
     /**
-     * The sum of the other voters' match indexes, each capped at {@code awaitedIndex}. A change shows that some voter
-     * makes progress.
+     * Serves to detect that some voter is catching up, which changes this sum. It adds up the match indexes of the
+     * other voters, counting each only up to {@code awaitedIndex}.
      */
     private long storedSum;
 
     /**
-     * The voters that have answered this leader while commits are stalled. The set is emptied in every tick until the
-     * stall has lasted two election timeouts, so that older answers do not count.
+     * The voters that are known to be reachable during a stall, because they have answered this leader. Only answers
+     * after the first two election timeouts of the stall count. Until then, the set is emptied in every tick.
      */
     private final Set<Long> activeVoters = new TreeSet<>();
 
@@ -77,9 +77,9 @@ public final class CommitStallDetector {
     }
 
     /**
-     * Proposes an empty entry to find out whether this leader can still commit. Does nothing if the log already has an
-     * uncommitted entry. A stall shows only while an entry awaits its commit, and a leader with a full disk accepts no
-     * proposals from callers.
+     * Proposes an empty entry to find out whether this leader can still commit. A leader with a full disk needs this:
+     * it refuses callers' proposals, and without an uncommitted entry no stall can be detected. Does nothing if the log
+     * already has an uncommitted entry.
      */
     public void probe() {
         if (core.leader() == id && core.committed() >= log.lastIndex()) {
@@ -116,8 +116,8 @@ public final class CommitStallDetector {
             waitedTicks = electionTicks;
         }
         if (!missesVoter) {
-            // Every voter has answered, so the leader does not count as stuck. Set waitedTicks back far enough that
-            // tick() empties activeVoters. A voter that stops answering later is then noticed.
+            // Every voter has answered, so the leader does not count as stuck. A voter may still fall silent later. To
+            // notice that, forget the answers so far: tick() empties activeVoters when waitedTicks is this low.
             waitedTicks = Math.min(waitedTicks, 2 * electionTicks);
         }
         stuck = waitedTicks > Health.HANG_TIMEOUTS * electionTicks;

@@ -31,7 +31,10 @@ public final class PeerMonitor {
         /** The number of ticks that this leader has waited for the peer's log to reach {@code awaitedIndex}. */
         long awaitedTicks;
 
-        /** Whether the peer's log was overdue when it last reached {@code awaitedIndex}. */
+        /**
+         * Whether the peer took too long to store the previous {@code awaitedIndex}. If so, it counts as failed until
+         * it reaches an awaited index in time.
+         */
         boolean late;
 
         /**

@@ -30,8 +30,9 @@ public final class FastFailover {
     private static final int SLOTS_PER_ELECTION_TIMEOUT = 50;
 
     /**
-     * For this many time slots after the leader refused a connection, its messages do not prove that it is alive: they
-     * may have been queued before it died. A slot is a small fraction of an election timeout.
+     * How long a dead leader's last messages may take to arrive, in time slots after the refused connection. Until
+     * then, a message from the leader does not prove that the leader is alive. A slot is a small fraction of an
+     * election timeout.
      */
     private static final int MAX_LATE_SLOTS = 10;
 
@@ -92,8 +93,9 @@ public final class FastFailover {
     }
 
     /**
-     * Called when a message from the leader arrives. Shortly after a refused connection, the message may predate the
-     * leader's death, so it only postpones the early election. A later message cancels the early election.
+     * Cancels the early election, because a message from the leader shows that the leader is alive. If the message
+     * arrives shortly after the refused connection, the election is only postponed: the leader may have sent the
+     * message just before it died.
      */
     public void leaderHeard(long nowNanos) {
         if (state == State.AWAITING_SILENCE && nowNanos - refusedNanos < MAX_LATE_SLOTS * slotNanos) {
@@ -114,8 +116,9 @@ public final class FastFailover {
     }
 
     /**
-     * Called for each outgoing message. This node gives up its campaign when a candidate with a lower id asks for a
-     * pre-vote. If the message rejects such a candidate, this node's campaign resumes.
+     * Resumes this node's campaign if the outgoing message denies a pre-vote to a candidate with a lower id. This node
+     * gave up its campaign when that candidate's request arrived; see {@link #received}. Called for each outgoing
+     * message.
      */
     public void sent(Message message) {
         if (yielded && message instanceof Message.PreVoteReply reply && reply.reject() && isLower(reply.to())) {

@@ -105,8 +105,9 @@ final class RequestIntake {
             askStatus.done(statusReporter.status(nowNanos));
             openRequests.forget(request);
         } else if (request instanceof Request.Campaign campaign) {
-            // Do not campaign while a leader's lease may still rely on this node. The only voter of a cluster may
-            // always campaign, unless it still follows a leader from an earlier configuration.
+            // Do not campaign while a leader's lease may still rely on this node. The exception is a node that is the
+            // only voter and knows no leader. If the only voter does know a leader, that leader may remain from an
+            // earlier configuration and still hold a lease.
             boolean bound = promise.isBinding() && (nodeState.knowsLeader() || !isOnlyVoter());
             if (!bound) {
                 core.campaign();

@@ -16,8 +16,8 @@ public final class BatchingDelay {
     private static final long MAX_WAIT_NANOS = 10_000_000;
 
     /**
-     * Proposals are delayed so that recently answered callers can add their next ones, but not for the last few
-     * callers. The delay can end once {@code expectedCallers <= delayed proposals / STRAGGLER_DIVISOR}.
+     * Keeps a large batch from waiting for a few slow callers. The delay can end once the number of callers that are
+     * still expected is at most the batch size divided by this number.
      */
     private static final int STRAGGLER_DIVISOR = 8;
 
@@ -43,8 +43,8 @@ public final class BatchingDelay {
     private int expectedCallers;
 
     /**
-     * The number of proposals that arrived after {@code releasedNanos}, when waiting proposals were last allowed into
-     * the log. If more than this number are waiting, some are left over from then, and must not be delayed twice.
+     * Counts the proposals that have arrived since the last batch was allowed into the log. It serves to avoid delaying
+     * a proposal twice: if more proposals are waiting than have arrived, some are left over from that batch.
      */
     private int arrived;
 
@@ -63,9 +63,9 @@ public final class BatchingDelay {
     private long waitEndNanos;
 
     /**
-     * A back-off factor. If a delay times out before the expected proposals arrive, it was wasted. No proposal is then
-     * delayed for this factor times the wasted time. A wasted delay quadruples the factor, and a successful one halves
-     * it.
+     * Sets how long delaying is suspended after a wasted delay, one that timed out before the expected proposals
+     * arrived. The pause lasts this many times as long as the wasted delay. Each wasted delay quadruples the factor,
+     * and each successful delay halves it.
      */
     private int pauseFactor = 1;
 

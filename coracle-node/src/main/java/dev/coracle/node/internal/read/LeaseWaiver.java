@@ -6,9 +6,10 @@ import java.util.Arrays;
 
 /**
  * A mark on a heartbeat, by which the leader declares that it will not base a {@link LeaderLease} on the reply. If the
- * leader dies, the follower may then vote without waiting for an election timeout. The mark is an extra byte in the
- * heartbeat's context, so it cannot be lost or reordered separately. Followers that do not know the mark simply echo
- * the context.
+ * leader dies, the follower may then vote without waiting for an election timeout.
+ *
+ * <p>The mark is an extra byte in the heartbeat's context, so it always arrives together with its heartbeat. A follower
+ * without support for the mark just copies it into the reply, with the rest of the context.
  */
 public final class LeaseWaiver {
     private static final byte MARK = 'W';

@@ -24,8 +24,8 @@ public final class NoVotePromise {
     private long promisedAtTick;
 
     /**
-     * The tick of the last heartbeat on which the leader may have based a lease, or of this node's start. Heartbeats in
-     * which the leader renounces a lease do not count.
+     * The last tick at which a leader's lease may have come to depend on this node. Each heartbeat without a
+     * {@link LeaseWaiver} sets it. So does a restart, since such a heartbeat may have arrived just before.
      */
     private long leasedAtTick;
 
@@ -35,8 +35,8 @@ public final class NoVotePromise {
     /**
      * Creates the instance for a starting node.
      *
-     * @param isNew whether the log has no hard state, in which case the node cannot have confirmed a lease; see
-     *     {@link #withoutLeaseConfirmation}
+     * @param isNew whether the log has no hard state. Such a node may vote at once, because no leader's lease can
+     *     depend on it; see {@link #withoutLeaseConfirmation}
      */
     public NoVotePromise(NodeSettings settings, RawNode core, LeaderLease lease, Ticks ticks, boolean isNew) {
         this.core = core;

@@ -45,8 +45,9 @@ public final class RequestQueue {
                     Failures.of(Failure.Kind.OVERLOADED, "the queue of " + queue.capacity() + " requests is full"));
             return;
         }
-        // The node may have stopped while this request was being queued. The event loop may then never see the request,
-        // or may already have proposed it.
+        // If the node stopped while this request was being queued, the event loop may never see the request. So fail it
+        // here. The outcome of a proposal is unknown, because the event loop may also have taken it just before the
+        // stop.
         if (lifecycle.hasStopped()) {
             request.fail(
                     request instanceof Request.Replicated<?>

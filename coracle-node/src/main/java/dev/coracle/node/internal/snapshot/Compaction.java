@@ -15,8 +15,8 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class Compaction {
     /**
-     * A leader keeps log entries for a follower that was sent a snapshot. If that follower stops catching up, the
-     * entries are limited to this many times the setting {@code snapshotBytes}.
+     * Limits the log that a leader keeps for a follower which was sent a snapshot but has stopped catching up. The
+     * limit is {@code STALLED_FACTOR * snapshotBytes} bytes.
      */
     private static final int STALLED_FACTOR = 8;
 
@@ -103,9 +103,10 @@ public final class Compaction {
         long end = log.snapshotMetadata().index() + 1;
         long first = firstForCatchUp();
         Status status = core.status();
-        // A follower that was sent a snapshot has entries kept for it until it has caught up. Decide that only right
-        // after a new snapshot, when "first" is the oldest entry that the log keeps anyway. Between snapshots the
-        // follower could seem to have caught up, and then lose entries that it needs in the next compaction.
+        // A follower that was sent a snapshot has entries kept for it until it has caught up, that is, until it needs
+        // no entry before "first". Test for that only right after a new snapshot, when "first" has just advanced. Later
+        // a follower could pass the old "first" while still far behind. The next compaction would then discard entries
+        // that it needs.
         receivers.update(status, hasNewSnapshot ? first : Long.MAX_VALUE);
         long kept = first;
         for (Status.PeerProgress peer : status.progress()) {
@@ -124,14 +125,17 @@ public final class Compaction {
     }
 
     /**
-     * Returns the index of the oldest entry to keep, given that the entries from {@code kept} on are kept anyway. The
-     * result is lower than {@code kept} if the peer lacks earlier entries, and those do not take too much space.
+     * Returns the index at which the log should start so that a peer can catch up without a snapshot. Returns
+     * {@code kept} if the peer needs no earlier entries, or if they would take too much space.
+     *
+     * @param kept the index of the oldest entry that is kept in any case
      */
     private long keepFor(Status.PeerProgress peer, long kept, long end) {
         long bytes = settings.checkpoints ? stateBytes : 0;
         long mayLack = peer.match() + 1;
-        // A match index of 0 means that the peer has not answered this leader yet. Its next index is then only a guess,
-        // and it may also lack earlier entries.
+        // "mayLack" is the first entry that the peer may be missing, and "lacks" is the first that it is assumed to be
+        // missing. They differ only while the match index is 0, because the peer has not answered this leader yet. Its
+        // next index is then the best guess.
         long lacks = peer.match() == 0 ? peer.next() : mayLack;
         SnapshotReceivers.Receiver receiver = receivers.get(peer.id());
         if (receiver != null) {
@@ -140,8 +144,8 @@ public final class Compaction {
             mayLack = receiver.needed;
             lacks = receiver.needed;
         }
-        // Keep no more bytes for a peer than the log has free. The kept entries use disk space themselves, so they take
-        // at most half of the space that would be free without them.
+        // Do not let a lagging peer fill the disk: the entries kept for it may take only as much space as is still
+        // free.
         bytes = Math.min(bytes, store.spareBytes());
         long low = Math.max(mayLack, log.firstIndex());
         if (bytes <= 0 || low >= kept || low > lacks) {

@@ -97,8 +97,8 @@ public final class SnapshotCoordinator {
     private void onSnapshotOutcome(SnapshotWork.Outcome result) {
         SnapshotMetadata snapshot = result.snapshot();
         if (snapshot.index() < schedule.newest().index()) {
-            // A newer snapshot has arrived from the leader meanwhile. Callers that asked for a snapshot are answered
-            // once that one is in the log.
+            // This result is out of date, because the leader has sent a newer snapshot in the meantime. Snapshot
+            // requests keep waiting until the leader's snapshot is recorded in the log.
             schedule.cancel();
             cleanup.onStored(snapshot.id());
         } else if (result instanceof SnapshotWork.Written written) {
@@ -221,8 +221,8 @@ public final class SnapshotCoordinator {
             if (fault == null) {
                 handToSnapshotWriter(new SnapshotWork.Verify(newest));
             } else {
-                // The state machine reports a fault in its snapshots, which a new snapshot would have too. So fail the
-                // waiting snapshot requests instead of taking one.
+                // The state machine reports that its snapshots cannot be sent, and that a new snapshot would not help.
+                // So skip the verification, and fail the waiting snapshot requests.
                 endSnapshot(fault, newest);
             }
         } else if (due) {

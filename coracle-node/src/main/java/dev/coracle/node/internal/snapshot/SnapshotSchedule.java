@@ -24,9 +24,9 @@ public final class SnapshotSchedule {
     private final int growthPercent;
 
     /**
-     * Whether a snapshot is due after {@code snapshotEntries} entries, even if the log has not yet grown by
-     * {@code snapshotGrowthPercent}. True if the application set {@code snapshotEntries} and left the percentage at its
-     * default. {@code exactBytes} does the same for {@code snapshotBytes}.
+     * Whether the setting {@code snapshotEntries} takes priority over {@code snapshotGrowthPercent}. If so, a snapshot
+     * is due after that many entries, however little the log has grown. This is the case if the application set
+     * {@code snapshotEntries} but not the percentage. {@code exactBytes} is the same flag for {@code snapshotBytes}.
      */
     private final boolean exactEntries;
 

@@ -58,8 +58,9 @@ public final class StoredLog implements Storage {
     private final long storedCommit;
 
     /**
-     * The index of the snapshot from which the node started. The log store might not have checked for damage in the
-     * entries up to this index.
+     * The index of the snapshot from which the node started. Entries up to this index may be damaged, because the log
+     * store need not check them at startup. A failure to read them does not stop the node: the follower that needs them
+     * is sent a snapshot instead.
      */
     private final long recoveredIndex;
 
@@ -128,8 +129,9 @@ public final class StoredLog implements Storage {
     }
 
     /**
-     * Extends the log backwards, to include the entries that the startup snapshot covers but that are still on disk.
-     * Call this once, after the Raft core is created. A new core would treat those entries as not yet applied.
+     * Makes old entries available for lagging followers: those that are still on disk although the startup snapshot
+     * covers them. Call this once, and only after the Raft core is created. If the core saw these entries at its
+     * creation, it would treat them as not yet applied.
      */
     public void includeRetained() {
         List<EntryId> retained = store.retainedTerms(settings.group);

@@ -17,8 +17,9 @@ public sealed interface SnapshotWork {
      * Tells the snapshot writer to delete snapshots.
      *
      * @param unrecorded the snapshots to delete because they were stored but never used
-     * @param newest the snapshot up to which the store is purged of old snapshots; null to skip the purge
-     * @param wanted a snapshot to look for after the deletions, or null; {@link Cleaned} reports whether it exists
+     * @param newest the argument for {@code SnapshotStore.purge}, which deletes old snapshots; null to skip the purge
+     * @param wanted a snapshot that the node is about to install, or null; {@link Cleaned} reports whether it still
+     *     exists after the deletions
      */
     record Clean(
             List<EntryId> unrecorded,
