@@ -141,9 +141,9 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
     }
 
     /**
-     * Deletes the data directory of a running member, as an operator might by mistake. A member checks periodically
-     * whether its log files still exist. This method pauses the member for 20 ms, so that the next such check is due
-     * before the member acknowledges anything else.
+     * Deletes the data directory of a running member, as an operator might by mistake. Also pauses the member for 20
+     * ms. A member checks only at intervals whether its log files still exist. The pause lets one such interval pass,
+     * so the member notices the loss before it acknowledges anything else.
      */
     public void removeDirectory(int host) {
         cluster.removeDirectory(host);

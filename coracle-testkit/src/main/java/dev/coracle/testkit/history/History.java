@@ -74,7 +74,8 @@ public final class History<I, O extends @Nullable Object> {
     }
 
     /**
-     * Records that a client stopped waiting for an operation, which may have been done, may be done later, or never.
+     * Records that a client stopped waiting for an operation. The operation may already have taken effect, may take
+     * effect later, or may never take effect.
      */
     public void unknown(int operation, long time) {
         end(operation, Outcome.UNKNOWN, null, time);

@@ -68,9 +68,9 @@ final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> 
     private void endEarlier() {
         int last = whole.required.size() - 1;
         Configuration<S> furthest = whole.furthest();
-        // Find the shortest prefix that is not linearizable. It usually ends with the first operation that the original
-        // search could not place, so try that first. But a later operation may be the real cause, so continue with a
-        // binary search.
+        // Find the shortest prefix that is not linearizable. The search of the whole history got stuck at some
+        // operation, so first try the prefix that ends there. That is usually the answer. If not, try longer prefixes
+        // by binary search.
         int low = furthest == null ? 0 : furthest.rank;
         for (int end = low; low < last; end = (low + last) / 2) {
             Search<S, I, O> prefix = until(end, configurationsPerTrial);
@@ -96,9 +96,9 @@ final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> 
     }
 
     /**
-     * Shrinks the non-linearizable history by dropping as many of its first operations as possible. The rest must have
-     * no linearization from any state that the dropped operations can lead to. A first pass takes those states from the
-     * search that has already run. A second pass computes them exhaustively.
+     * Drops as many operations as possible from the beginning of the history. The dropped operations can end in several
+     * states. The remaining operations must be non-linearizable from each of those end states. A first pass uses the
+     * end states that the previous search recorded. A second pass computes all possible end states.
      */
     private void beginLater() {
         Search<S, I, O> all = proof;
@@ -141,12 +141,12 @@ final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> 
     }
 
     /**
-     * Tests whether the operations after index {@code before} are non-linearizable by themselves. If so, keeps them as
-     * the smallest result so far.
+     * Tries to drop the beginning of the history, up to and including the operation at index {@code before}. Returns
+     * true if the remaining operations are still not linearizable. They then become the smallest result so far.
      *
-     * @param until the states that the history can have passed through before these operations; a stale read may see
-     *     any of them
-     * @param starts the states from which these operations can start
+     * @param until every state that the dropped operations can have passed through; a remaining stale read may have
+     *     seen any of these states
+     * @param starts the states in which the dropped operations can have ended
      */
     private boolean tryToBegin(Search<S, I, O> all, int before, Set<S> until, Set<S> starts) {
         long time = all.required.get(before).end;
@@ -251,8 +251,8 @@ final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> 
      * Returns an empty list if the model rejects all starting states.
      */
     private List<String> furthest() {
-        // Search again, ignoring the hints of Model.onlyIn. With those hints, a search abandons an order before it
-        // reaches the operation with the wrong output. The report should show that operation.
+        // The report should show the operation with the wrong output. But Model.onlyIn lets a search foresee that an
+        // order will fail, and abandon the order before reaching that operation. So search again without Model.onlyIn.
         Search<S, I, O> shown =
                 new Search<>(withoutHints(), proof.required, proof.options, proof.starts, configurationsPerTrial);
         if (shown.run() == Search.Ending.LIMITED) {

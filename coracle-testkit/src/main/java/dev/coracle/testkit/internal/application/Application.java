@@ -57,8 +57,8 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
     private final Codec<Numbered<R>> results;
 
     /**
-     * Whether command validation, which runs before a command is proposed, may refuse the retry of a command that was
-     * already applied. This imitates an application that rejects duplicate keys.
+     * Whether to imitate an application that rejects duplicate keys. If true, the validation that precedes each
+     * proposal may refuse a retried command if an earlier attempt was already applied.
      */
     private final boolean refusesDuplicates;
 
@@ -109,8 +109,8 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
 
     /**
      * Turns a client's action into a request with a unique number. {@code asked} is the host that will get the request.
-     * If a fault makes application code throw on that host, the request may be chosen to throw on every member, either
-     * when it is applied or when its result is encoded.
+     * If a fault makes application code throw on that host, this method may mark the request as failing. A marked
+     * request causes an exception on every member, either in {@code apply} or when the result is encoded.
      */
     public Numbered<C> request(Workload.Action<C, R, S> action, Host asked) {
         int number = ++requests;
@@ -183,8 +183,8 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
     }
 
     private Numbered<C> decode(Host host, byte[] bytes) {
-        // Inject no exception while the member applies entries. A member that cannot decode a committed command stops,
-        // and that would be correct behaviour.
+        // Inject no exception while the member applies entries. A member must stop if it cannot decode a committed
+        // command, and this fault is not meant to stop members.
         SimProcess process = host.process();
         if (process != null && !process.isApplying()) {
             maybeThrow(host);
@@ -194,8 +194,8 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
 
     private byte[] encode(Numbered<R> result) {
         if (unencodable.get(result.number())) {
-            // Choose the exception by request number, so that all members throw the same one. The failure is recorded
-            // in the client's session, which is replicated state.
+            // All members must throw the same exception, because the failure is stored in the client's session, and
+            // sessions are replicated. So choose the exception by the request's number, not at random.
             throwSomething(result.number());
         }
         return results.encode(result);

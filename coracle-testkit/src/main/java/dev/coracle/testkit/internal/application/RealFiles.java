@@ -28,10 +28,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs an application's {@link DiskStateMachine}s, which need real files, in a temporary directory.
  *
- * <p>The files stay outside of the simulation, because a storage engine's bytes differ from run to run and would change
- * a seed's timing. So each on-disk state machine is wrapped to look like an in-memory one. A snapshot of the wrapper
- * holds only the count of applied commands and a digest of the state. The state itself goes into a real checkpoint
- * directory, created when the first member takes a snapshot at that count. A restore finds the directory by the count.
+ * <p>A storage engine writes different bytes in each run. If the simulation stored or sent those bytes, a seed would
+ * not give the same timing twice. So the simulation sees only a wrapper that looks like an in-memory state machine.
+ *
+ * <p>A snapshot of the wrapper holds just the number of applied commands and a digest of the state. The state itself is
+ * saved in a real checkpoint directory. All members share one such directory for each number of applied commands; the
+ * first member that needs it creates it. To restore a snapshot, the wrapper looks up the directory by that number.
  */
 public final class RealFiles implements AutoCloseable {
     /** A checkpoint's directory, and the checksum that each of its files had when the checkpoint was taken. */

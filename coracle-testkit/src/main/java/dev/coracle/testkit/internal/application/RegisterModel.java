@@ -44,9 +44,10 @@ final class RegisterModel implements Model<String, Object, String> {
     }
 
     /**
-     * Returns a test that lets the linearizability checker discard impossible states early. It applies to a key whose
-     * value is an append-only list. Each state of that key must be a prefix of the longest list in {@code outputs}, or
-     * must begin with that list.
+     * Returns a test that lets the linearizability checker discard impossible states early. The test applies only to
+     * keys whose value is an append-only list. Take the longest list that a client saw in {@code outputs}. A list only
+     * grows, so every earlier state is a prefix of that list, and every later state begins with that list. Any other
+     * state is impossible.
      */
     @Override
     public Predicate<String> viable(List<String> outputs) {

@@ -21,8 +21,9 @@ public final class Releases {
     private static final int EARLY_COMMANDS = 16;
 
     /**
-     * The feature level (a version number of Coracle's own features) that commands of newer application versions may
-     * require. The value is 5 in order to test a second storage format: a cluster stores lower levels differently.
+     * The feature level that commands of newer application versions may require. A feature level is a version number of
+     * Coracle's own features. A cluster stores level 5 in a different format than lower levels, so this value tests
+     * that format too.
      */
     private static final int LEVEL = 5;
 
@@ -33,20 +34,20 @@ public final class Releases {
     private int newest;
 
     /**
-     * The highest application version that any applied command has needed. Commands of this version must succeed
-     * whenever a majority is healthy.
+     * The newest application version that is already in use: a command that needs this version has been applied.
+     * Further commands of this version must succeed whenever a majority is healthy.
      */
     private int used;
 
     /**
-     * Commands of this application version and of later ones also require the Coracle feature level {@link #LEVEL}.
-     * This field is set before any such command is created.
+     * The first application version whose commands also require the Coracle feature level {@link #LEVEL}. Commands of
+     * later versions require that level too. This field is set before any such command is created.
      */
     private int firstWithLevel = Integer.MAX_VALUE;
 
     /**
-     * For each request and log index, the {@link EntryInfo#requiredLevel} that {@code apply} received on the first
-     * member to apply that entry. All other members must receive the same Coracle feature level.
+     * Used to check that all members see the same {@link EntryInfo#requiredLevel} when they apply the same entry. For
+     * each entry, this map holds the level that the first member saw.
      */
     private final Map<Place, Integer> requiredLevels = new HashMap<>();
 
@@ -60,12 +61,12 @@ public final class Releases {
     }
 
     /**
-     * Makes a new application version available. If no command has used the newest version yet, that version is reused
-     * instead.
+     * Releases a new application version, which members run from their next start. If no applied command has needed the
+     * previous release yet, no version is added, and that release counts as the new version.
      *
-     * @param withLevel whether its commands, and those of later versions, also need the Coracle feature level
+     * @param withLevel whether commands of the new version, and of later versions, also need the Coracle feature level
      *     {@link #LEVEL}
-     * @param firstUse runs inside {@code apply}, when the first command of that version is applied
+     * @param firstUse runs inside {@code apply}, when the first command of the new version is applied
      */
     public void publish(boolean withLevel, Runnable firstUse) {
         atFirstUse = firstUse;

@@ -111,8 +111,8 @@ public final class Tables {
     }
 
     /**
-     * Hard-links the manifest into a checkpoint. This is a deliberate mistake, because the manifest is later
-     * overwritten.
+     * Imitates a faulty storage engine by hard-linking the manifest into a checkpoint instead of copying it. The
+     * manifest is later overwritten in place, which then also changes the checkpoint.
      */
     void linkManifestInto(Path target) throws IOException {
         link(directory.resolve(MANIFEST), target.resolve(MANIFEST));

@@ -24,8 +24,8 @@ public final class EventQueue {
     private @Nullable Runnable[] actions = new Runnable[FIRST_CAPACITY];
 
     /**
-     * A permutation of the indexes of {@link #actions}. The first {@code size} elements belong to scheduled events, in
-     * heap order. The rest are unused indexes.
+     * Tells where in {@link #actions} each event's action is stored: the event at heap position {@code i} has the
+     * action {@code actions[slots[i]]}. The elements from position {@code size} on list the free indexes of that array.
      */
     private int[] slots = IntStream.range(0, FIRST_CAPACITY).toArray();
 

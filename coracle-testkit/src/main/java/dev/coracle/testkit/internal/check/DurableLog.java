@@ -148,9 +148,9 @@ public final class DurableLog {
     }
 
     /**
-     * Tells whether the {@code .synced} file, next to the log's directory, says that the log was closed cleanly where
-     * it now ends. Without that mark, a member cannot tell damage at the end of its log from a torn write, and so need
-     * not report the damage.
+     * Tells whether the log is marked as cleanly closed at its current end. The mark is in the {@code .synced} file
+     * next to the log's directory. Without the mark, damage at the end of the log looks like a torn write, so a member
+     * is not required to report the damage.
      */
     public boolean isMarkedAsClosed() {
         byte[] marks = disk.durableBytes(

@@ -53,8 +53,9 @@ public final class SkipSettings {
     }
 
     /**
-     * Configures a starting member to skip the log entries whose commands are known to throw. A member with an empty
-     * data directory gets no such setting. So a new member may stop once, when it reaches one of those entries.
+     * Configures a starting member to skip the log entries whose commands are known to throw. This is done only if the
+     * member's data directory already belongs to the cluster. A new member therefore skips nothing at first, and may
+     * stop at such an entry. It gets the setting when it restarts.
      */
     public void configure(Host host, RaftBuilder<?, ?, ?> builder) {
         byte[] file = host.disk().durableBytes(MemberFiles.DIRECTORY.resolve("cluster"), 0, Integer.MAX_VALUE);

@@ -14,8 +14,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a {@link RaftClient} or {@link ClusterClient} in a process of its own. After several failures in a row, the
- * client is replaced by one with the hosts' current addresses, because all members that it knew may have moved.
+ * Keeps a {@link RaftClient} or {@link ClusterClient} in a process of its own. If several calls in a row fail, all
+ * members may have moved to addresses that the client does not know. The client is then replaced by a new one that is
+ * given the current addresses.
  */
 public final class RemoteClient<T> {
     private static final int MAX_FAILURES = 4;
@@ -61,8 +62,9 @@ public final class RemoteClient<T> {
     }
 
     /**
-     * Tells whether {@code result} could have come from a cluster that has no leader. A {@link ClusterClient} does not
-     * learn its cluster's id from such a result, so the client still counts as unanswered.
+     * Tells whether {@code result} could have come from a cluster that has no leader. A {@link ClusterClient} normally
+     * learns the cluster's id from its first result, but not from a result of this sort. So
+     * {@link #discardIfUnanswered} does not count such a result as an answer.
      */
     private static boolean mayBeWithoutLeader(@Nullable Object result) {
         if (result instanceof List<?> list) {

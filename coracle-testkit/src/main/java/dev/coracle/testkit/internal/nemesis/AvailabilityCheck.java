@@ -24,8 +24,9 @@ public final class AvailabilityCheck {
     public static final int ELECTION_TIMEOUTS = 20;
 
     /**
-     * The number of election timeouts after which a trial gives up, without reporting a violation. A trial lasts this
-     * long only if the members that it has repaired keep leaving the cluster or stopping.
+     * Limits the total length of a trial, in election timeouts. A trial restarts its wait for a write whenever a
+     * repaired member stops or has to be replaced, so the trial could otherwise go on forever. Reaching this limit is
+     * not a violation.
      */
     private static final int MAX_STEPS = 3 * ELECTION_TIMEOUTS;
 
@@ -59,9 +60,11 @@ public final class AvailabilityCheck {
     }
 
     /**
-     * Checks that a membership change does not rely on voters that cannot store entries
-     * ({@link Invariant#NEW_VOTERS_STORE}). First repairs a majority of the voters, avoiding the hosts {@code victims},
-     * and waits until that majority commits a write. Then runs {@code change} while the other hosts are still broken.
+     * Checks that a membership change does not make the cluster depend on voters that cannot store entries
+     * ({@link Invariant#NEW_VOTERS_STORE}). First repairs a majority of the voters, and waits until that majority
+     * commits a write. Then runs {@code change} while the other hosts are still broken.
+     *
+     * @param victims the hosts that should stay broken if possible
      */
     void checkChange(List<Integer> victims, SplittableRandom random, Runnable change) {
         // Once the repaired majority has committed a write, wait three election timeouts before running `change`. This
@@ -95,7 +98,7 @@ public final class AvailabilityCheck {
     }
 
     private final class Trial {
-        /** All hosts, in the order in which they are picked to be repaired until they form a majority. */
+        /** All hosts, in the order in which this trial prefers to repair them. The victims come last. */
         private final List<Integer> candidates = new ArrayList<>();
 
         private final List<Integer> healthy = new ArrayList<>();

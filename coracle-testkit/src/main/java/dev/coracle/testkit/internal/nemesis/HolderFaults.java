@@ -21,8 +21,9 @@ import java.util.stream.Stream;
  */
 public final class HolderFaults {
     /**
-     * The drift of the slowest clock that a lock holder may have: 17% slow. A member's clock may be 10% fast, and then
-     * runs almost a third faster than the holder's. The store's leases tolerate no larger difference.
+     * The clock drift for the slowest lock holder: 17% slow. The store's leases stay safe only if a member's clock runs
+     * at most a third faster than the holder's clock. A member's clock may be 10% fast, and 1.10 / 0.83 is just within
+     * that limit.
      */
     private static final int SLOWEST_PARTS_PER_MILLION = -170_000;
 
@@ -110,8 +111,9 @@ public final class HolderFaults {
                 if (random.nextInt(3) == 0) {
                     victim.process().pause(random.nextLong(2 * ttlNanos));
                 } else {
-                    // The worst case for a lock holder's lease. After the pause, the holder reads an outdated reply to
-                    // a lease renewal. Its clock runs slow, and it is isolated, so no newer reply reaches it.
+                    // Make the holder overestimate the time left on its store lease as much as possible. The pause
+                    // delays the reply to a lease renewal, so the reply is old when the holder reads it. The slow clock
+                    // makes the lease seem to last longer. The isolation keeps newer replies away.
                     victim.process().pause(random.nextLong(ttlNanos / 5, ttlNanos / 2));
                     host.setDrift(SLOWEST_PARTS_PER_MILLION);
                     inject(Fault.ISOLATE, victim, random);

@@ -33,9 +33,9 @@ public final class OtherClusters {
     public static final long UNRELATED_ID = 1_000_000;
 
     /**
-     * How often this class checks the only member of an extra cluster, and restarts that member if it has stopped. The
-     * member may be the founder of the cluster under test, restarted with an empty disk. Such a founder must stop
-     * within this interval after one of its former peers contacts it.
+     * How often an extra cluster's only member is inspected, and restarted if it has stopped. The interval also serves
+     * as a deadline when that member imitates the creator of the cluster under test, restarted with an empty disk. Once
+     * a former peer contacts such a member, the member must stop within one interval.
      */
     private static final Duration CHECK_INTERVAL = Duration.ofNanos(2 * Timing.ELECTION_NANOS);
 
@@ -62,7 +62,8 @@ public final class OtherClusters {
 
     /**
      * Tells whether an extra cluster may be started now. Returns false while a member of the cluster under test is
-     * starting. If that member's directory is empty, it may rightly join any cluster with the configured cluster name.
+     * starting. A member with an empty directory knows its cluster only by name, and the extra cluster has the same
+     * name. So the member could join the extra cluster without that being a bug.
      */
     boolean mayStart() {
         return IntStream.range(0, processes.hosts()).noneMatch(cluster::isStarting);
@@ -75,15 +76,18 @@ public final class OtherClusters {
     void start(long id, String address) {
         beforeReuse.run();
         Host host = processes.addOutsider(address);
-        // A founder that lost its disk creates a second cluster. When its original cluster contacts it, it compares the
-        // wall-clock creation times of the two. So set the clock ahead, to make the second cluster the younger one.
+        // This member may imitate the creator of the cluster under test, restarted with an empty disk. It then creates
+        // a second cluster by mistake. When a former peer contacts it, the member compares the wall-clock creation
+        // times of the two clusters. Set the clock ahead, so that the second cluster is sure to be the younger one.
         host.jumpClock(Duration.ofDays(1).toNanos());
         new Founder(id, host, kind).supervise(CHECKS);
     }
 
     /**
-     * Tells whether {@link #startOtherKind} may be called. It may be called only once per run, because it checks that
-     * certain clients are refused. On a second call, the cluster that the first call started could rightly serve them.
+     * Tells whether {@link #startOtherKind} may be called, which is allowed once per run. That method starts a cluster
+     * of the other kind. It also sends a client of that kind to the members' addresses, and expects a refusal. If an
+     * earlier call had already started such a cluster, the client might reach it and be served. The check would then
+     * report a false violation.
      */
     boolean mayStartOtherKind() {
         return !hasOtherKind;

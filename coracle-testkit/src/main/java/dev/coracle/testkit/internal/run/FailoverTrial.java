@@ -27,8 +27,8 @@ import java.util.stream.Stream;
  */
 final class FailoverTrial {
     /**
-     * After a failover, all lock operations must finish within this time after ordinary writes have succeeded again. It
-     * is enough for a client to make one failed attempt, and for a few commits.
+     * How much longer than ordinary writes the lock operations may take to recover from a failover. This time allows
+     * for one failed attempt by a client, and for a few commits.
      */
     private static final Duration SLACK = Duration.ofSeconds(3);
 

@@ -124,8 +124,8 @@ final class FinalScenarios {
     }
 
     /**
-     * Returns the host {@code chosen} if its disk is intact, and otherwise another host whose disk is. A member would
-     * refuse a damaged directory because of the damage, which would hide the behaviour under test.
+     * Returns a host whose disk is undamaged, preferably {@code chosen}. With a damaged disk, a member would refuse to
+     * start because of the damage, and the scenario would not test what it is meant to test.
      */
     private int withIntactDisk(int chosen, List<Integer> members) {
         return operator.hasIntactDisk(chosen)
@@ -232,8 +232,9 @@ final class FinalScenarios {
     }
 
     /**
-     * Cuts the power of all hosts. The data of the member with the id {@code copied} will start a new cluster, so this
-     * first turns off the safety checks that a member on outdated data would fail.
+     * Cuts the power of all hosts, before a new cluster is started from one member's data. {@code copied} is that
+     * member's id. The data may be outdated, so this method first turns off the safety checks that outdated data would
+     * fail.
      */
     private void loseAll(long copied) {
         cluster.raftChecker().onCopy(copied);

@@ -182,14 +182,14 @@ final class Inspections<C, R extends @Nullable Object> {
         Member member = Member.voter(raft.id(), raft.raftAddress());
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         long acknowledged = ledger.acknowledgedIndex();
-        // The node may be null: an initial member accepts API calls while it still waits for the other members to
-        // confirm its id, before its Raft node starts.
+        // The Raft node may not exist yet, although the member already accepts API calls. An initial member starts its
+        // node only after the other members have confirmed its id.
         var node = cluster.node(host);
         long applied = node == null ? 0 : node.view().applied();
         Clock clock = processes.host(host).clock();
         long leaderlessNanos = clock.nanoTime() + WITHOUT_LEADER_NANOS;
-        // The snapshot must include at least the entries that the member has applied by now. The exception is a member
-        // that restarts during the call, because it may forget its latest commit index.
+        // `known` gives the lowest index that the snapshot must include: the index that the member has applied by now.
+        // If the member restarts during the call, it may forget its latest commit index, so `known` gives 0.
         LongSupplier known = () -> process.hasEnded() ? 0 : applied;
         int way = random.nextInt(4);
         CompletableFuture<Long> covered = switch (way) {

@@ -96,8 +96,9 @@ final class Journal {
     }
 
     /**
-     * Returns the index of the first recorded revision after {@code after} that changes a key in {@code span} or begins
-     * a restored cluster; -1 if there is none.
+     * Finds the next revision that matters to a watch of {@code span}. Such a revision either changes a key in the
+     * span, or is the first revision of a restored cluster. Searches the journal positions after {@code after}, and
+     * returns the position found, or -1.
      */
     int nextChange(int after, Span span) {
         return IntStream.rangeClosed(after + 1, newest())
@@ -132,8 +133,8 @@ final class Journal {
     }
 
     /**
-     * Returns the key of the current holder of a lock, or of the leader of an election. Each contender has one key in
-     * the range {@code queue}, and the key that was created first wins.
+     * Returns the key of the client that holds a lock, or that has won one of the store's {@code Election}s. Each
+     * competing client has one key in the range {@code queue}. The key that was created first wins.
      */
     static Optional<KeyValue> first(Keyspace keys, Span queue) {
         return keys.ascending(queue).stream().min(Comparator.comparingLong(KeyValue::createRevision));

@@ -20,9 +20,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
-/** Random client operations on locks and elections, with checks of their results. */
+/**
+ * Performs random client operations on the store's locks and elections, and checks their results. Here an election is
+ * the store's {@code Election}, in which clients choose one of themselves as leader. It is not a Raft election.
+ */
 final class LockOperations {
-    /** The prefix of the names of all locks and elections. */
+    /** The prefix of the names of all locks and all {@code Election} objects that clients use. */
     static final String PREFIX = "lock-";
 
     static final String ELECTION = PREFIX + "election";
@@ -35,8 +38,8 @@ final class LockOperations {
     private static final List<String> LOCKS = List.of(PREFIX + "a", PREFIX + "b%3A1");
 
     /**
-     * How long a call such as {@code tryAcquire} may wait for the cluster's first answer, even if its own timeout is
-     * shorter.
+     * The time that a call such as {@code tryAcquire} is always allowed for getting its first answer from the cluster.
+     * This applies even if the caller passed a shorter timeout.
      */
     private static final Duration FIRST_ANSWER_LIMIT = Duration.ofSeconds(2);
 
@@ -47,7 +50,10 @@ final class LockOperations {
     private final Users.Rules rules;
     private final BooleanSupplier finishing;
 
-    /** For each process, a lock that it never releases, so that it keeps renewing its lease. */
+    /**
+     * The lock that {@link #keep} acquired for each process. The lock is never released, so the process has to keep
+     * renewing its store lease.
+     */
     private final Map<UserProcess, Holds.AcquiredHold> kept = new HashMap<>();
 
     private int values;
@@ -141,8 +147,9 @@ final class LockOperations {
     }
 
     /**
-     * Acquires a lock that no other process uses, and never releases it. The process then keeps renewing its lease. If
-     * a bug leaves some other key attached to that lease, the key never expires, so the simulation notices it.
+     * Helps to expose keys that a bug leaves behind. The process acquires a lock that no other process uses, and never
+     * releases it. The process must therefore keep renewing its store lease (the TTL that its lock keys share). A
+     * leftover key on that lease then never expires, and a later check finds the key.
      */
     private void keep(User user, SplittableRandom random) throws InterruptedException {
         Holds.AcquiredHold old = kept.get(user.process);
@@ -214,8 +221,8 @@ final class LockOperations {
             work(held, random);
             if (!hold.isValid()) {
                 user.call("Hold.lost/0", rules.ttl(), () -> {
-                    // This task is no longer the election's leader, so runWhileLeader must interrupt it. Block until
-                    // that happens.
+                    // The client has lost its hold on the Election, so runWhileLeader must interrupt this task. Block
+                    // until the interrupt arrives.
                     user.process.await(new CompletableFuture<>());
                     return true;
                 });

@@ -35,8 +35,8 @@ public final class Users {
      */
     public record Rules(Duration ttl, Duration requestTimeout, boolean breaksLeases, boolean smallHeaps) {
         /**
-         * Returns the shortest simulated time that a member can measure as {@code time}. It is shorter than
-         * {@code time}, because a member's clock may run up to 10% fast.
+         * Returns the least simulated time that passes while a member's clock advances by {@code time}. The result is
+         * less than {@code time}, because that clock may run up to 10% fast.
          */
         static long shortestNanos(Duration time) {
             return time.toNanos() / 11 * 10;
@@ -146,9 +146,10 @@ public final class Users {
         } catch (RaftException e) {
             context.note(user + " is told " + e.kind() + ", " + e.certainty() + ": " + e.getMessage());
         } catch (StoreException e) {
-            // FUTURE_REVISION is legitimate after a restore. A cluster derives its first revision number from the wall
-            // clock. If the restored cluster's clock is behind, a client may ask it for a revision of the old cluster
-            // that is higher than any of its own.
+            // FUTURE_REVISION is allowed if the cluster was restored from an older state during the operation. The new
+            // cluster derives its first revision number from its wall clock. If that clock is behind, the new revision
+            // numbers are lower than the old ones. A client that asks for an old revision then seems to ask for a
+            // future one.
             boolean wentBack = user.generation.isOver && e.kind() == StoreException.Kind.FUTURE_REVISION;
             if (!REFUSALS.contains(e.kind()) && !wentBack) {
                 context.violated(Invariant.STORE_CONTRACT, user + " is refused: " + e.getMessage());

@@ -155,8 +155,9 @@ public final class SimulatedNetwork {
     }
 
     /**
-     * Tells whether a peer has tried to connect to the member that most recently listened at an address. An attempt
-     * counts only if its handshake was addressed to that member's id.
+     * Tells whether a peer has tried to connect to the member at an address. If no member listens there now, this
+     * refers to the last member that did. An attempt counts only if the handshake named that member's id as the
+     * receiver.
      */
     public boolean wasCalledByPeer(String address) {
         Endpoint endpoint = endpoints.get(address);
@@ -242,15 +243,18 @@ public final class SimulatedNetwork {
         return sentAtNanos <= link.resetAtNanos;
     }
 
-    /** Returns the identity of the data directory of the member that listens at an address, or 0 if none listens. */
+    /**
+     * Returns the incarnation of the member that listens at an address, or 0 if none listens. The incarnation is a
+     * number that identifies the member's data directory.
+     */
     public long incarnation(String address) {
         Endpoint endpoint = listening(address);
         return endpoint == null ? 0 : endpoint.binding.incarnation();
     }
 
     /**
-     * Returns the handler of the RPC service that is compatible with the Raft library raftify, or null if no member
-     * listens at the address.
+     * Returns a member's handler for the RPCs of raftify, another Raft library with which Coracle is compatible.
+     * Returns null if no member listens at the address.
      */
     @Nullable
     public RaftServiceHandler service(String address) {
@@ -722,9 +726,9 @@ public final class SimulatedNetwork {
                     binding.incarnation(),
                     to,
                     advertised,
-                    // `starts` identifies the recent startups of the sending member. The peer uses it to detect a
-                    // copied data directory. Send none if the sender's process has ended: a frame that is still in
-                    // flight then belongs to a stream that the peer accepted earlier.
+                    // `starts` identifies the recent startups of the sending member, so that the peer can detect a
+                    // copied data directory. Leave it out if the sender's process has ended. This handshake is then
+                    // simulated only for a frame still in flight, and the peer accepted that frame's stream earlier.
                     process.hasEnded() ? List.of() : starts,
                     binding.admission().clusterName(),
                     binding.admission().clusterKind());
@@ -878,9 +882,9 @@ public final class SimulatedNetwork {
         }
 
         /**
-         * The transfer of a snapshot from this member to a peer. As in the gRPC transport, the transfer is aborted if
-         * the peer starts to receive a snapshot from a later term. If the sender loses leadership, the transfer
-         * continues; this imitates older versions of Coracle.
+         * The transfer of a snapshot from this member to a peer. The transfer is aborted if the peer starts to receive
+         * another snapshot, from a later term. The gRPC transport does the same. The transfer is not aborted if the
+         * sender loses leadership, because older versions of Coracle keep sending in that case.
          */
         private final class Transfer {
             private final Message.InstallSnapshot install;
