@@ -44,8 +44,9 @@ public enum Invariant {
     /** No member finds one of its own invariants broken. */
     OWN_INVARIANTS,
     /**
-     * If a data directory is copied and the original stays in use, a member that is started on the copy must stop. This
-     * is required only if some running member has seen the original in use after the copy was made.
+     * A member that is started on an outdated copy of a data directory must stop. This is required only if the cluster
+     * can know that the copy is outdated: some running member has seen the original directory in use after the copy was
+     * made.
      */
     COPIES_REFUSED,
     /** No member rejects its files as damaged unless a fault has damaged them. */
@@ -95,8 +96,8 @@ public enum Invariant {
     EQUAL_STATES_VERIFY,
     /**
      * No member has to apply an entry that needs a newer application version than the member runs. The same holds for
-     * Coracle's own feature levels: at each log entry, all members agree on the cluster's minimum level, and the
-     * entry's command needs no higher one.
+     * Coracle's own feature levels. At each log entry, all members agree on the cluster's minimum feature level. The
+     * entry's command never needs a level above that minimum.
      */
     VERSIONS_SUFFICE,
     /**
@@ -105,9 +106,9 @@ public enum Invariant {
      */
     ONE_VALID_HOLD,
     /**
-     * Each holder of a lock gets a higher fencing token than the previous holder. Writes that are conditional on the
-     * previous holder's lock then fail. Tokens may fall only if the cluster is restored on a host whose wall clock is
-     * behind.
+     * Each holder of a lock gets a higher fencing token than the previous holder. Once a new holder has the lock, a
+     * write that requires the previous holder to own the lock fails. Tokens may fall only if the cluster is restored on
+     * a host whose wall clock is behind.
      */
     TOKENS_RISE,
     /**

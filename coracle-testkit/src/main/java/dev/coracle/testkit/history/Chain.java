@@ -18,8 +18,8 @@ final class Chain<V> extends AbstractList<V> {
     private final int size;
     private final int hash;
     /**
-     * The last {@link Prefix} that this list was found to agree with, or null. {@link Prefix#fits} uses it to skip the
-     * elements that it has already compared.
+     * Caches the last successful {@link Prefix#fits} check of this list, so that later checks can skip these elements.
+     * Holds the {@link Prefix} of that check, or null if there was none.
      */
     private @Nullable Prefix<V> fitted;
 

@@ -16,13 +16,17 @@ final class Configuration<S extends @Nullable Object> {
      */
     final int rank;
     /**
-     * A bit set of the answered operations after index {@link #rank} that are already linearized. Bit i of word w
-     * stands for the operation at index {@code (rank / 64 + w) * 64 + i}. The last word is not zero.
+     * The answered operations that were linearized ahead of their turn: their indexes are higher than {@link #rank}.
+     * This is a bit set that omits the leading words. Bit i of word w stands for the index
+     * {@code (rank / 64 + w) * 64 + i}. The last word is not zero.
      */
     final long[] placed;
     /** A bit set of the unanswered operations that the linearization includes so far. The last word is not zero. */
     final long[] used;
-    /** For each replica that answered stale reads, how many of those reads are linearized without a gap. */
+    /**
+     * For each replica, where the search continues in that replica's list of stale reads: the position of the first
+     * read that is not linearized yet. Some later reads in the list may already be linearized.
+     */
     final int[] nextStaleReads;
 
     final S state;
@@ -36,8 +40,9 @@ final class Configuration<S extends @Nullable Object> {
     private final int hash;
 
     /**
-     * The lowest {@link #rank} among the nodes from which the search has reached this node; -1 if the search started at
-     * this node.
+     * Tells at which point of the history this node's state first arises (see {@code Search.statesAt}). The search may
+     * reach this node from several predecessors, and this is the lowest {@link #rank} of any of them. It is -1 if the
+     * search started at this node.
      */
     int fromRank;
     /**
@@ -46,8 +51,8 @@ final class Configuration<S extends @Nullable Object> {
      */
     int stage;
     /**
-     * The previous search node that has the same answered operations and state as this one, but different unanswered
-     * operations; null if there is none.
+     * Links the visited search nodes that differ only in their unanswered operations. The search walks this list to see
+     * whether an older node makes a new one redundant. Points to the next older node; null at the end of the list.
      */
     @Nullable
     Configuration<S> earlierEqual;

@@ -64,7 +64,10 @@ final class Effect<I, O extends @Nullable Object> {
         return effects;
     }
 
-    /** Returns a copy that may take effect even though all its attempts certainly failed. */
+    /**
+     * Returns a copy of this operation that the search may linearize, even if all its attempts are known to have
+     * failed.
+     */
     Effect<I, O> asIfPossible() {
         return new Effect<>(attempts, true);
     }

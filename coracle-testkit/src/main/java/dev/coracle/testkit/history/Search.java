@@ -67,13 +67,14 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     /** For each state, the indexes of the answered operations whose output is possible only in that state. */
     private final Map<S, int[]> needing = new HashMap<>();
     /**
-     * For each state that is a key of {@link #needing}, the indexes of the operations that can lead to that state. The
-     * index of an unanswered operation is stored as {@code ~index}.
+     * Tells {@link #mayBeLeft} which operations can bring a state back. Maps a state to the indexes of the operations
+     * that can lead to it. The index of an unanswered operation is stored as {@code ~index}. Filled on demand, and only
+     * for the states in {@link #needing}.
      */
     private final Map<S, int[]> making = new HashMap<>();
     /**
-     * Element i is the earliest call time among the answered operations with index i or higher, not counting stale
-     * reads.
+     * Lets the method {@code mayComeNext} stop its scan as soon as all further operations were called too late. Element
+     * i is the earliest call time of the answered operations from index i on. Stale reads do not count.
      */
     private final long[] lowestCall;
     /** A cache of the results of the method {@code mayComeNext}, indexed by its argument. */
@@ -82,7 +83,10 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     private final boolean[] isRead;
     /** For each replica, the indexes of its stale reads, sorted by their end times. */
     private final int[][] replicas;
-    /** Element [r][i] is the earliest call time among the stale reads {@code replicas[r][i]} and later. */
+    /**
+     * Like {@link #lowestCall}, but for scans over the stale reads of one replica. Element [r][i] is the earliest call
+     * time of the reads in {@code replicas[r]} from position i on.
+     */
     private final long[][] lowestReadCall;
     /** For each unanswered operation, the index of the previous unanswered operation with an equal input, or -1. */
     private final int[] previousWithEqualInput;
@@ -290,8 +294,9 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     }
 
     /**
-     * Tells whether the operation {@code placed} may change the state of {@code from}. The change is a dead end if a
-     * remaining operation can give its output only in that state, and no remaining operation can bring the state back.
+     * Tells whether the search should go on after the operation {@code placed} has changed the state of the search node
+     * {@code from}. Returns false at a dead end: a remaining operation needs the old state to give its output, and no
+     * remaining operation can bring the old state back.
      */
     private boolean mayBeLeft(Configuration<S> from, int placed) {
         return !hasAnother(needing.getOrDefault(from.state, NONE), from, placed)
@@ -299,8 +304,8 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     }
 
     /**
-     * Tells whether {@code effects} has an operation other than {@code placed} that {@code from} has not linearized
-     * yet. Scans backwards, because late operations are the most likely to remain.
+     * Tells whether any operation in {@code effects} is not yet linearized in the search node {@code from}. Ignores the
+     * operation {@code placed}. Scans backwards, because late operations are the most likely to remain.
      */
     private boolean hasAnother(int[] effects, Configuration<S> from, int placed) {
         for (int at = effects.length - 1; at >= 0; at--) {
@@ -510,17 +515,17 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     }
 
     /**
-     * Returns every model state that the search reached before or while it linearized the answered operation with the
-     * index {@code rank}. Reachable states may be missing, unless the search was exhaustive or failed at a later
-     * operation.
+     * Returns every model state that the search reached up to a point in the history. That point is the step which
+     * completes the answered operations 0 to {@code rank}, as in {@link #statesAt}. The set is sure to have all
+     * reachable states only if the search was exhaustive, or failed at a later operation.
      */
     Set<S> statesUntil(int rank) {
         return states(configuration -> configuration.fromRank <= rank);
     }
 
     /**
-     * Returns the model states that the search reached at the moment when all answered operations with the indexes 0 to
-     * {@code rank} had been linearized.
+     * Returns the model states that the search found at one point in the history: right after the step that completes
+     * the answered operations 0 to {@code rank}. Before that step, at least one of them was not yet linearized.
      */
     Set<S> statesAt(int rank) {
         return states(configuration -> configuration.fromRank <= rank && configuration.rank > rank);

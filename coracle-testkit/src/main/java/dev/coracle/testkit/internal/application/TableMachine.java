@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class TableMachine<C, R extends @Nullable Object> implements DiskStateMachine<C, R> {
     /**
-     * A deliberate misuse of the checkpoint API, shared by all state machines of one cluster. Coracle must tolerate any
-     * one of these.
+     * The ways in which a state machine deliberately misuses the checkpoint API. All state machines of a cluster make
+     * the same mistake. Coracle must tolerate each of these mistakes on its own.
      */
     enum Mistake {
         NONE,

@@ -27,8 +27,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RaftChecker {
     /**
-     * How many recent sets of voters are remembered. One is not enough: a leader may count its majority in the
-     * configuration just before or just after the newest one that this checker has seen.
+     * How many recent sets of voters are remembered for checking commits. During a membership change, this checker
+     * cannot tell exactly which set a leader used to commit. It may be the newest set that the checker has seen, the
+     * one before, or the one after.
      */
     private static final int CONFIGURATIONS = 3;
 
@@ -156,8 +157,8 @@ public final class RaftChecker {
                             + ", and its disk held " + before.currentTerm() + " and " + before.vote());
         }
         if (now.contradicts(before) && !isCommitted(before, now.baseIndex())) {
-            // Not data loss: the missing entries were uncommitted, and a snapshot from the leader replaced them. The
-            // replacement had not been synced before the restart, but happened to survive.
+            // The missing entries were uncommitted, and a snapshot from the leader replaced them, so no data was lost.
+            // The checker had not seen the snapshot, because it was not yet synced. It survived the restart anyway.
             return;
         }
         for (long index = Math.max(before.baseIndex(), now.baseIndex()) + 1; index <= before.lastIndex(); index++) {
@@ -165,8 +166,9 @@ public final class RaftChecker {
                 continue;
             }
             if (!isCommitted(before, index) && now.term(index) > before.term(index)) {
-                // Not data loss: the missing entries were uncommitted, and a later leader overwrote them. The new
-                // entries had not been synced before the restart, but happened to survive.
+                // The missing entries were uncommitted, and a later leader overwrote them, so no data was lost. The
+                // checker had not seen the new entries, because they were not yet synced. They survived the restart
+                // anyway.
                 return;
             }
             violations.report(
@@ -254,10 +256,12 @@ public final class RaftChecker {
     }
 
     /**
-     * Tells whether a member's log ends with an entry from a term after {@code term}. If so, a newer leader may have
-     * overwritten entries that the member still acknowledges to the leader of {@code term}. Such a late acknowledgement
-     * is safe. The newer leader lacked those entries, so it was elected by a majority without this member. That
-     * majority keeps the old leader from committing the entries.
+     * Tells whether a member's log ends with an entry from a term after {@code term}. If so, the member may acknowledge
+     * entries to the old leader of {@code term} although a newer leader has since overwritten them.
+     *
+     * <p>Such a late acknowledgement is safe. The newer leader lacked those entries, so this member did not vote for
+     * it. A majority of other members did, and has thereby left {@code term}. So the old leader cannot get a majority
+     * for the entries.
      */
     private static boolean isReplaced(DurableLog disk, long term) {
         return disk.term(disk.lastIndex()) > term;
@@ -284,7 +288,7 @@ public final class RaftChecker {
         return disk;
     }
 
-    /** Returns the configuration of the leader that committed most recently. */
+    /** Returns the cluster configuration that the leader had at the most recent commit. */
     public ConfState committedBy() {
         return committedBy;
     }
@@ -333,14 +337,15 @@ public final class RaftChecker {
     }
 
     /**
-     * Checks that a majority has durably stored the entries that a leader has committed. The entry at {@code index} is
-     * from the leader's own term (§5.4.2).
+     * Called when a leader has committed its log up to {@code index}. Checks that a majority has durably stored the
+     * entry at that index. That entry must be from the leader's own term (§5.4.2).
      *
-     * @param configuration the leader's current configuration; it may have used the previous one to commit
+     * @param configuration the leader's current configuration; the commit may have happened under the previous one
      */
     public void onCommit(long id, long term, long index, ConfState configuration) {
-        // A joint configuration has outgoing and incoming voters, so record each set. The leader may have committed
-        // under any recent set, so this method demands only as many copies as the smallest of their majorities.
+        // Record both sets of voters of a joint configuration. The checker does not know which recent set the leader
+        // used for this commit. So it computes the majority of each set, and demands only the smallest of these
+        // numbers.
         onVoters(new TreeSet<>(configuration.votersOutgoing()));
         onVoters(new TreeSet<>(configuration.voters()));
         if (index <= committedUpTo || configurations.isEmpty() || !copied.isEmpty()) {

@@ -191,8 +191,9 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
     }
 
     /**
-     * Names the likely reason why two members have different states. If they last restored the same snapshot, or none,
-     * only the state machine's {@code apply} can be at fault.
+     * Names the likely reason why two members have different states. If both began from the same snapshot, or both from
+     * the empty state, the state machine's {@code apply} must be nondeterministic. Otherwise the newer snapshot is
+     * probably incomplete.
      */
     private String blame(Source one, Source other) {
         if (one.restoredAfter == other.restoredAfter) {
@@ -264,7 +265,8 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
             long before = fingerprint(commands.encode(command));
             try {
                 R result = application.get();
-                // Members accept a null result even if the codec cannot encode it.
+                // Do not pass a null result to the codec. A state machine may return null even if its codec cannot
+                // encode null.
                 noteResult(command, before, result == null ? -1 : fingerprint(results.encode(result)), result);
                 return result;
             } catch (CommandRefusedException e) {

@@ -62,8 +62,8 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
     private static final long LAST_ANSWERS_NANOS = 1_000_000;
 
     /**
-     * A member checks periodically that its log files still exist. After this delay the next check is due, even on a
-     * slow clock.
+     * How long {@link #removeDirectory} pauses a member. A member checks periodically that its log files still exist.
+     * The pause is long enough for the next check to become due, even if the host's clock runs slow.
      */
     private static final Duration FILE_CHECK_DELAY = Duration.ofMillis(20);
 
@@ -197,9 +197,9 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
     }
 
     /**
-     * Starts a member on {@code host} that founds a new cluster, with two exceptions. If its disk has data, the member
-     * resumes from that data. If one of the hosts {@code companions} already belongs to a cluster, the member joins
-     * that cluster.
+     * Starts a member on {@code host}. If its disk has data, the member resumes from that data. Otherwise, if one of
+     * the hosts {@code companions} already belongs to a cluster, the member joins that cluster. Otherwise it founds a
+     * new cluster.
      */
     public void startFounder(int host, List<Integer> companions) {
         raftChecker.onFirstVoters(Set.of(1L));
@@ -336,8 +336,8 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
         MemberState state = state(host);
         RaftNode node = node(host);
         if (node != null) {
-            // Let the RaftChecker read the log before the log is deleted. The member may still acknowledge entries that
-            // it has already synced, and the checker must know that they were durable.
+            // Let the RaftChecker read the log one last time. After the deletion, the member may still acknowledge
+            // entries that it synced earlier. The checker must know that those entries were durable.
             var unused = raftChecker.refreshed(node.id());
         }
         state.host.disk().remove(MemberFiles.DIRECTORY);

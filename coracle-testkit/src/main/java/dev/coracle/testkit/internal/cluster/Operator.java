@@ -155,9 +155,9 @@ public final class Operator {
     }
 
     /**
-     * Tells whether it is safe to remove or demote {@code count} voters. Returns false while an earlier removal or
-     * demotion may be in progress, or while a disk is lost or damaged. With fewer voters, the cluster could then lose
-     * its majority permanently.
+     * Tells whether it is safe to remove or demote {@code count} voters. It is not safe while a disk is lost or
+     * damaged, or while an earlier removal or demotion may be in progress. In those cases, too few intact voters might
+     * remain ever to form a majority again.
      */
     public boolean canLoseVoters(int count) {
         NodeView leader = leader();
@@ -203,8 +203,9 @@ public final class Operator {
     /** Records that member {@code id}, on the given host, has lost its disk. */
     public void onDiskLost(int host, long id) {
         hostRecords.get(host).lostId = id;
-        // The founder of a one-member cluster must restart as a joining member. With its original settings and an empty
-        // disk, it would create a second cluster. Fault.EMPTY_FOUNDER tests that mistake.
+        // If the cluster began with a single member, that founder must now restart as a joining member. With its
+        // original settings and an empty disk, it would create a second cluster. Fault.EMPTY_FOUNDER tests that
+        // mistake.
         hostRecords.get(host).joins |= firstHosts == 1;
     }
 
@@ -271,9 +272,10 @@ public final class Operator {
     }
 
     /**
-     * Tells whether a running member that joined later was not given the current address of the initial member on host
-     * {@code first}. An initial member is configured only with the other initial members. So these two members cannot
-     * find each other unless the operator supplies an address.
+     * Tells whether the initial member on host {@code first} may need extra addresses when it restarts. An initial
+     * member is configured only with the addresses of the initial members, so it relies on later members to contact it.
+     * Returns true if some running later member was never given this host's current address. The two cannot find each
+     * other then without the operator's help.
      */
     private boolean isUnknownToAJoiner(int first) {
         return cluster.id(first) != 0

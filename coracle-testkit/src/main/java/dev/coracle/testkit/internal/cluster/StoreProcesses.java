@@ -68,8 +68,8 @@ public final class StoreProcesses {
     }
 
     /**
-     * Kills each client process that knows none of these members' addresses. Then starts a new client process for each
-     * one that has ended.
+     * Replaces the remote client processes that have ended or can no longer reach the cluster. A client counts as
+     * unable to reach it, and is killed, if it was given the address of none of the {@code members}.
      */
     public void replaceConnected(List<Member> members) {
         List<String> addresses = members.stream().map(Member::address).toList();

@@ -201,8 +201,9 @@ public final class CheckpointFaults {
     }
 
     /**
-     * Waits for the next access to a checkpoint's files, and runs {@code action} when {@code operation} further disk
-     * operations have followed it.
+     * Arranges for {@code action} to run in the middle of the disk's next work on a checkpoint. The next access to a
+     * checkpoint's files counts as disk operation 0, and all later disk operations count too. The action runs at the
+     * one with the number {@code operation}.
      */
     private static void atOperation(SimDisk disk, int operation, Runnable action) {
         int[] count = {0};

@@ -8,8 +8,8 @@ public interface ExtraClients {
     void ask(int host, int times, SplittableRandom random);
 
     /**
-     * Sends read queries to the member on a host, so that the history shows it if that member answers from a stale
-     * state.
+     * Sends read queries to the member on a host. If the member answers from a stale state, the recorded history will
+     * reveal that.
      */
     void readAll(int host);
 }

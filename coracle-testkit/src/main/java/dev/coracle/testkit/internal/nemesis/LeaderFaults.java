@@ -47,9 +47,9 @@ final class LeaderFaults {
     }
 
     /**
-     * Pauses the member on a host for a random time. If that member leads, it first gets reads, so that it may acquire
-     * a leader lease. Near the end of a leader's pause, clients write at its successor, and send reads that wait for
-     * the paused member to wake.
+     * Pauses the member on a host for a random time. If the member is the leader, this also tests for stale reads.
+     * Before the pause, clients read from the member, so that it may acquire a leader lease. Near the end of the pause,
+     * they write at the new leader, and send more reads to the paused member. It finds those reads when it wakes.
      */
     void freeze(int host, SplittableRandom random) {
         boolean leads = host == cluster.leader();

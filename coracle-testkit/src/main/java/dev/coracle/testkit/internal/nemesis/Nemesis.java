@@ -184,8 +184,8 @@ public final class Nemesis {
     }
 
     /**
-     * Picks the next fault. Faults that destroy a disk get an extra chance whenever the cluster could survive them,
-     * because it is rarely healthy enough for that.
+     * Picks the next fault. The cluster is rarely healthy enough to survive the loss of a disk. So whenever it is, the
+     * faults that destroy a disk get an extra chance.
      */
     private Fault nextFault() {
         // Often begin the run with a rolling upgrade. An upgrade completes only while all members answer, which is most
@@ -358,8 +358,9 @@ public final class Nemesis {
                 yield cluster.onMember(host, "Raft.snapshot/0", Raft::snapshot) && members.join(1);
             }
             case SECOND_CLUSTER -> {
-                // This fault starts a second cluster at the host's address. If the host runs member 1, the second
-                // cluster's member may get the id 1 too, as if the founder had been restarted without its data.
+                // This fault moves the host, and starts a second, one-member cluster at its old address. If the host
+                // runs member 1, the second cluster sometimes uses the id 1 too. That looks as if the first cluster's
+                // founder had restarted without its data.
                 boolean founder = cluster.id(host) == 1 && faultRandom.nextBoolean();
                 yield done.getOrDefault(fault, 0) < MAX_MOVES
                         && otherClusters.mayStart()
@@ -428,8 +429,9 @@ public final class Nemesis {
     }
 
     /**
-     * Injects a fault at each of {@code hosts} that keeps it from storing entries. Meanwhile runs {@code change}, which
-     * requests a membership change. Returns false if no fault took place.
+     * Requests a membership change, by running {@code change}, while {@code hosts} cannot store entries. To that end,
+     * each of these hosts first loses power, has its disk hang, or is isolated. If none of these faults took place,
+     * requests nothing and returns false.
      */
     private boolean changeWhileBroken(List<Integer> hosts, Runnable change) {
         List<Fault> causes = List.of(Fault.POWER, Fault.HANGING_DISK, Fault.ISOLATE);

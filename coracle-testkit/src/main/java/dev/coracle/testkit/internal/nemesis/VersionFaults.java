@@ -39,9 +39,10 @@ final class VersionFaults {
     }
 
     /**
-     * Releases a new application version, and upgrades each host at a random time. As soon as a command that needs the
-     * new version is applied, starts one member with the previous version. Half of the time, does that once more at a
-     * random moment. About half of the new versions also need a higher Coracle feature level.
+     * Simulates a rolling upgrade with rollbacks. Releases a new application version, and upgrades each host at a
+     * random time. As soon as a command that needs the new version is applied, one member is started with the previous
+     * version. In half of the upgrades, a second such rollback happens at a random moment. About half of the new
+     * versions also need a higher Coracle feature level.
      */
     void inject(int victim, SplittableRandom random) {
         Runnable comeBack = () -> {

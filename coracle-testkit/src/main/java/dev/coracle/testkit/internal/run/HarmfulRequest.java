@@ -25,9 +25,10 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends one request whose application code hangs, throws or ends the process on every member that runs it, and checks
- * {@link Invariant#HARM_STAYS_LOCAL}. This needs a healthy cluster, because a client that loses contact with a member
- * may rightly send the request to the next one.
+ * Checks {@link Invariant#HARM_STAYS_LOCAL} by sending one harmful request. On any member that runs the request, the
+ * application's code hangs, throws or ends the process. The cluster must be healthy beforehand. Otherwise the client
+ * could lose contact with a member for an unrelated reason, and resend the request to another member. The harm would
+ * then spread without any bug in Coracle.
  */
 final class HarmfulRequest<C, R extends @Nullable Object> {
     /**
@@ -99,7 +100,8 @@ final class HarmfulRequest<C, R extends @Nullable Object> {
             boolean hangs = random.nextInt(3) > 0;
             members.forEach(member -> member.allowHarm(() -> {
                 if (PINNING_CALLS.stream().noneMatch(member::wasCalled)) {
-                    // No backup or verification request has reached this member, so this is a routine snapshot.
+                    // Do no harm in a routine snapshot. This is one, because no backup or verification request has
+                    // reached this member.
                     return;
                 }
                 if (!hangs) {

@@ -49,9 +49,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StoreRun implements SeedRun {
     /**
-     * How much later than the old cluster, by the wall clock, a restored cluster must start for existing clients to be
-     * sure to accept it. Clients accept it only if its term is higher than the old cluster's. A cluster's first term is
-     * its start time in milliseconds, and this margin covers the terms that elections have added since.
+     * Decides whether existing clients are sure to accept a restored cluster. They accept it only if its term is higher
+     * than the old cluster's. A cluster's first term is its wall-clock start time in milliseconds, and each election
+     * raises the term. So the restored cluster must start at least this much later than the old one did, to make up for
+     * the old cluster's elections.
      */
     private static final long CALENDAR_MARGIN_MILLIS = 1_000;
 
@@ -95,8 +96,9 @@ public final class StoreRun implements SeedRun {
     private int operations;
 
     /**
-     * The latest wall-clock time at which a cluster of this run was created or restored, by the clock of the host on
-     * which that happened.
+     * The highest wall-clock start time among the clusters of this run. The run compares it with a restored cluster's
+     * start time, to tell whether existing clients will accept that cluster. Each start time is read from the clock of
+     * the host that created or restored the cluster.
      */
     private long beginningMillis;
 
@@ -315,8 +317,9 @@ public final class StoreRun implements SeedRun {
     }
 
     /**
-     * Sends a write for an {@link AvailabilityCheck}, and calls {@code done} when it has succeeded. A store does not
-     * reveal the log index of a write, so {@code done} gets the leader's commit index from before the write instead.
+     * Sends a write for an {@link AvailabilityCheck}, and calls {@code done} when the write has succeeded. The check
+     * wants the write's log index, but a store does not reveal it. As a substitute, {@code done} gets the commit index
+     * that the leader had before the write.
      */
     private void write(int host, LongConsumer done) {
         NodeView leader = operator.leader();

@@ -44,7 +44,7 @@ final class Holds {
     /** A lease's latest grant or renewal: its log index, and the time at which this class first saw it applied. */
     private record Renewal(long index, long appliedNanos) {}
 
-    /** A lease must not expire before the time {@code nanos}, because of its renewal at the log index {@code index}. */
+    /** The earliest time at which a lease may expire, and the log index of the renewal that set this time. */
     private record End(long index, long nanos) {}
 
     private final UserContext context;
@@ -61,8 +61,9 @@ final class Holds {
     private final Map<String, AcquiredHold> lastWriters = new HashMap<>();
 
     /**
-     * The keys written since the cluster was created or last restored. If a lock holder's key is not in this set, only
-     * the holder's fencing token is checked, and mutual exclusion is not.
+     * The keys written since the cluster was created or last restored. They tell the current cluster's lock holders
+     * from those of an earlier cluster. Mutual exclusion is checked only for holders whose keys are in this set.
+     * Fencing tokens are checked for all holders.
      */
     private final Set<ByteString> ownKeys = new HashSet<>();
 
@@ -109,9 +110,10 @@ final class Holds {
     }
 
     /**
-     * Simulates a holder's write to the resource that its lock protects. The holder may have lost the lock by now. The
-     * resource accepts the write only from its last writer, or with a higher fencing token than that writer's. A
-     * refusal is a violation, unless the last writer may have acquired the lock after this holder.
+     * Simulates a holder's write to the resource that its lock protects, and checks that fencing tokens rise. The
+     * resource remembers its last writer. It refuses any other holder whose token is not higher. Such a refusal is
+     * correct if {@code held} has lost the lock and the last writer acquired it afterwards. If that cannot be the case,
+     * the refusal is a violation.
      */
     void write(AcquiredHold held) {
         AcquiredHold last = lastWriters.get(held.lock);
@@ -168,8 +170,8 @@ final class Holds {
         if (command instanceof Request.Renew renew && leases.containsKey(renew.id())) {
             LeaseState lease = state.lease(renew.id());
             long endNanos = context.nowNanos() + Users.Rules.shortestNanos(Duration.ofMillis(lease.ttlMillis()));
-            // Keep the renewal with the highest log index. A cluster that was recovered from an older state applies old
-            // renewals again, and those must not extend the lease's earliest end.
+            // Ignore a renewal that was seen before, as its log index shows. A cluster that was restored to an older
+            // state applies old renewals again. Those repeats must not postpone the time at which the lease may expire.
             earliestEnds.merge(
                     renew.id(), new End(lease.stamp(), endNanos), (old, next) -> next.index > old.index ? next : old);
         } else if (command instanceof Request.Age age && exclusive) {
@@ -186,8 +188,9 @@ final class Holds {
     }
 
     /**
-     * Records that the cluster was restored to an older state at the wall-clock time {@code calendarMillis}. If that
-     * time, in microseconds, is not above all earlier fencing tokens, then tokens are no longer required to rise.
+     * Records that the cluster was restored to an older state at the wall-clock time {@code calendarMillis}. The
+     * restored cluster's fencing tokens start from that time, in microseconds. If an earlier token was already that
+     * high, this class stops checking that tokens rise.
      */
     void onNewCluster(long calendarMillis) {
         ownKeys.clear();

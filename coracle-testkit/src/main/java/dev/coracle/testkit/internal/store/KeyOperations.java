@@ -26,8 +26,9 @@ final class KeyOperations {
     static final Span EXPIRING_SPAN = Span.prefix("map:" + EXPIRING + "/");
 
     /**
-     * The smallest size to which clients limit the store's history of changes: about 100 changes. The store then
-     * compacts often, but keeps each revision long enough for the {@link Journal} to record it.
+     * Clients set limits on the size of the store's change history, and this is the lowest limit that they set. It
+     * holds about 100 changes. That is small enough for frequent compactions, and large enough for the {@link Journal}
+     * to record each revision before the store compacts it.
      */
     private static final long MIN_HISTORY_BYTES = 65_536;
 

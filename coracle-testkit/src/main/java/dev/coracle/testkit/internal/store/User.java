@@ -30,8 +30,8 @@ final class User {
     final Journal journal;
 
     /**
-     * The cluster that was running when this operation began. Restoring the cluster to an older state begins a new
-     * generation, so this one may be outdated.
+     * Identifies the cluster on which this operation began. Each restore to an older state creates a new cluster with a
+     * new {@link Generation}. This field keeps the old value if that happens during the operation.
      */
     final Generation generation;
 
@@ -71,8 +71,8 @@ final class User {
     }
 
     /**
-     * Waits for the future of a call of {@link Keys}, which must end within the request timeout. Rethrows the future's
-     * failure.
+     * Waits for the result of an asynchronous {@link Keys} call, and checks that the result arrives within the request
+     * timeout. If the call failed, throws its exception.
      */
     <T> T join(String name, CompletableFuture<T> future) throws InterruptedException {
         return request(name, () -> {

@@ -207,8 +207,9 @@ final class WatchOperations {
     }
 
     /**
-     * Checks the leaders that an election's listener is told of. A slow listener may miss leaders whose revisions were
-     * compacted, so only their order is checked.
+     * Checks a listener of the store's election API, in which clients compete for a role. (This is not Raft's leader
+     * election.) The listener must be told of the winners in the right order. It need not be told of all of them,
+     * because the store may compact revisions before a slow listener has seen them.
      */
     private final class LeaderObserver extends Observer {
         private int position;

@@ -35,8 +35,8 @@ public final class Host {
     private int failingCheckpoints;
 
     /**
-     * The file whose last write the next power cut leaves incomplete. If null, the next power cut keeps a random part
-     * of the unsynced writes instead.
+     * The file that the next power cut must leave with a torn (incomplete) last write. Null for an ordinary power cut,
+     * which keeps a random part of the unsynced writes.
      */
     private @Nullable Path torn;
 
@@ -127,9 +127,10 @@ public final class Host {
     }
 
     /**
-     * Returns how many of the disk's unsynced changes a power cut can keep, oldest first, so that {@code file} just
-     * fails to be complete. This compares file contents, because dropping the last change is not always enough: it may
-     * only write zeros over zeros.
+     * Finds where a power cut must strike to tear the last write to {@code file}. Returns the largest number of
+     * unsynced disk changes, oldest first, that can survive while the file still ends up incomplete. Dropping only the
+     * last change is not always enough, because that change may write zeros over zeros. So this method compares the
+     * file's contents.
      */
     private int longestIncompletePrefix(Path file) {
         int kept = disk.unsynced();

@@ -75,8 +75,9 @@ public final class SimProcess {
     private boolean applying;
 
     /**
-     * Code that runs at the start of each snapshot, checkpoint or digest of the state machine. While this is not null,
-     * commands are applied on a thread of their own, so that the state machine can block in {@link #hang}.
+     * An injected bug, which may throw or hang at the start of each snapshot, checkpoint or digest of the state
+     * machine. Null if there is none. While it is set, commands are applied on a separate thread, so that the state
+     * machine can block in {@link #hang}.
      */
     private @Nullable Runnable pinCode;
 
@@ -337,7 +338,7 @@ public final class SimProcess {
             plan++;
             long scheduled = plan;
             events.after(delay, () -> {
-                // Skip this call of turn() if it has since been replaced by an earlier one.
+                // Do nothing if plan() has meanwhile scheduled the turn for an earlier time.
                 if (scheduled == plan) {
                     run(turn);
                 }
@@ -445,8 +446,9 @@ public final class SimProcess {
             try {
                 await(future);
             } catch (InterruptedException e) {
-                // Keep waiting in simulated time despite the interrupt. After this method, the caller blocks its real
-                // thread on the future. If the future were not done, the whole simulation would stop.
+                // Keep waiting despite the interrupt, because the future must be done when this method returns. The
+                // caller then waits for the future on a real thread. If that thread blocked, the whole simulation would
+                // stop.
                 beforeWait(future);
                 Thread.currentThread().interrupt();
             }

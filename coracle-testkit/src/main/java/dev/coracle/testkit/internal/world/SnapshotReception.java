@@ -22,10 +22,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Controls how slowly a host receives snapshots, and how much disk space it has for them. The space can be limited to
- * twice the size of the state machine's state, which is the minimum that Coracle documents. The limit applies only
- * while a snapshot's first chunk is written, because a member checks its free space then. A permanent limit would not
- * work, because the Raft log alone reserves more space than any simulated state takes.
+ * Controls how slowly a host receives snapshots, and how much disk space it has for them. A run can limit that space to
+ * Coracle's documented minimum: twice the size of the state machine's state.
+ *
+ * <p>The limit applies only while a snapshot's first chunk is written, because a member checks its free space then. A
+ * permanent limit would leave no room for the Raft log, which reserves more space than any simulated state takes.
  */
 public final class SnapshotReception {
     private static final Path STATE = MemberFiles.DIRECTORY.resolve("state");
@@ -36,14 +37,17 @@ public final class SnapshotReception {
      */
     private static final int SLACK_BYTES = 400;
 
-    /** For this long after all faults have ended, a lack of space to receive a snapshot is not yet reported. */
+    /**
+     * How long a member has to free disk space after all faults have ended. Only after this time is it an error if an
+     * incoming snapshot does not fit.
+     */
     private static final long GRACE_NANOS = 100 * Timing.ELECTION_NANOS;
 
     private final EventQueue events;
 
     /**
-     * Called if a member cannot receive a snapshot within the disk space set by {@link #limitRoom}; null if that method
-     * was not called.
+     * The listener to call if an incoming snapshot does not fit on the disk. Null until {@link #limitRoom} limits the
+     * disk space.
      */
     private @Nullable Consumer<String> onTooSmall;
 
