@@ -83,8 +83,10 @@ public final class AgentRunner implements AutoCloseable {
     private volatile boolean closed;
 
     /**
-     * The shortest sleep that the worker has asked for while other threads ran it through {@link #help}. It is reset
-     * when this runner's thread goes to sleep. Accessed only by the thread that is running the worker.
+     * An upper limit for the next sleep of this runner's thread; see {@link #planSleep}. After another thread has run
+     * the worker through {@link #help}, the worker says how long it may stay idle. This field keeps the shortest such
+     * time, and is reset when this runner's thread goes to sleep. Accessed only by the thread that is running the
+     * worker.
      */
     private long restNanos = Long.MAX_VALUE;
 
@@ -195,9 +197,11 @@ public final class AgentRunner implements AutoCloseable {
     }
 
     /**
-     * Chooses how long this runner's thread sleeps: no longer than the worker asks for now, and no longer than it
-     * recently asked for while another thread ran it through {@link #help}. A worker that asked for a short sleep will
-     * probably ask again. If this runner's thread then wakes soon anyway, the helping thread need not wake it.
+     * Chooses how long this runner's thread sleeps. The sleep is no longer than the worker may now stay idle.
+     *
+     * <p>The sleep is also limited by {@link #restNanos}, to save wake-up calls. If the worker recently needed to run
+     * again soon after a {@link #help}, the same will probably happen after the next one. With a short sleep, this
+     * runner's thread then wakes in time by itself, and the helping thread need not wake it.
      */
     private long planSleep() {
         long now = clock.nanoTime();
@@ -217,8 +221,8 @@ public final class AgentRunner implements AutoCloseable {
         long nanos = agent.restNanos(now);
         restNanos = Math.min(restNanos, nanos);
         long leftNanos = wakesNanos - now;
-        // Do not rely on a wake-up time in the past. The runner's thread may have woken then, found another thread
-        // running the worker, and gone back to sleep.
+        // If the planned wake-up time has passed, the runner's thread must be woken. It may have woken at that time,
+        // found another thread running the worker, and gone back to sleep.
         return nanos == Long.MAX_VALUE || (leftNanos > 0 && leftNanos <= nanos);
     }
 
@@ -236,9 +240,9 @@ public final class AgentRunner implements AutoCloseable {
     private void sleep(long nanos) {
         LockSupport.parkNanos(this, nanos);
         while (state != WAKING && !STATE.compareAndSet(this, ASLEEP, RUNNING)) {
-            // Another thread is running the worker in help(), and may expect this thread to wake up later on a timeout.
-            // That timeout may have just passed. So signal the helping thread, which then wakes this thread when it is
-            // done.
+            // Another thread is running the worker in help(). It may plan not to wake this thread, because it expects
+            // this thread's sleep to end soon. But the sleep may just have ended, and this thread is about to sleep
+            // again. Calling wake() makes the helping thread wake this thread when it is done.
             wake();
             LockSupport.parkNanos(this, nanos);
         }

@@ -42,8 +42,11 @@ import java.util.concurrent.TimeUnit;
  */
 public final class FileDisk implements Disk {
     /**
-     * The files that are open in this process; access is synchronized on the set. NB: an interrupt or the garbage
-     * collector may also close a file, after which its inode number may be reused for another file.
+     * The files that this process has opened through this class. Used to find other handles of a file, because closing
+     * any handle releases the file's lock. Access is synchronized on the set.
+     *
+     * <p>NB: a file in this set may already have been closed by an interrupt or by the garbage collector. Its inode
+     * number may then belong to a different file.
      */
     private static final Set<OpenFile> OPEN_FILES = Collections.newSetFromMap(new WeakHashMap<>());
 

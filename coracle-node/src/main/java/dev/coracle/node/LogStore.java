@@ -33,13 +33,13 @@ public interface LogStore extends AutoCloseable {
     Recovered recover(long group);
 
     /**
-     * Returns the terms of all entries that can be {@linkplain #read read} after recovery, including entries that the
-     * recovered snapshot covers. The list starts with the id (term and index) of the entry just before the first
-     * readable entry. It continues with the id of the first entry of each later term.
+     * Tells which entries can still be {@linkplain #read read} after recovery, and what their terms are. This includes
+     * old entries that the recovered snapshot covers. A leader sends those old entries to a member that is only
+     * slightly behind, which saves sending a snapshot.
      *
-     * <p>A leader uses the covered entries to catch up a member that is only slightly behind, without sending a
-     * snapshot. The entries must reach the recovered snapshot without a gap. So leave out entries that were replaced by
-     * a snapshot from a leader.
+     * <p>The list starts with the id (term and index) of the entry just before the first readable entry. It continues
+     * with the id of the first entry of each later term. No entry may be missing between the first readable entry and
+     * the recovered snapshot. So leave out entries that were replaced by a snapshot from a leader.
      *
      * <p>Called after {@link #recover}, before the group's first append.
      *
@@ -59,8 +59,8 @@ public interface LogStore extends AutoCloseable {
     List<Entry> read(long group, long low, long high, long maxSize) throws StorageException;
 
     /**
-     * Returns the first index of the longest suffix of [low, high) that takes at most about {@code bytes} bytes on
-     * disk. Any thread may call this.
+     * Finds how far back from {@code high} the log fits into about {@code bytes} bytes on disk. Returns the lowest
+     * index {@code i}, not below {@code low}, for which the entries in [i, high) fit. Any thread may call this.
      */
     long lowestWithin(long group, long low, long high, long bytes);
 
@@ -89,9 +89,11 @@ public interface LogStore extends AutoCloseable {
      * is not durable until {@link #sync} is called.
      *
      * <p>NB: if the log has no entry with the snapshot's index and term, the snapshot comes from a leader and replaces
-     * the log. Recovery must then handle two cases. If it starts from this snapshot, it must discard all entries
-     * appended before the record, whatever their index, because they belong to another history. But a crash may have
-     * lost the hard state whose commit index covers the snapshot. In that case recovery must keep those entries.
+     * the log. A recovery that starts from such a snapshot must discard all entries appended before the record,
+     * whatever their index, because they belong to another history.
+     *
+     * <p>However, a crash may lose the hard state that raises the commit index to the snapshot's index. Recovery then
+     * ignores the snapshot, and must keep the entries appended before the record.
      */
     void appendSnapshot(long group, SnapshotMetadata snapshot) throws StorageException;
 
@@ -99,8 +101,8 @@ public interface LogStore extends AutoCloseable {
      * Makes all appended data durable, with one exception. If the last appends only raised the commit index, the store
      * may leave them for a later sync, because Raft treats that index as volatile (Figure 2).
      *
-     * <p>The exception does not apply if those appends raised the commit index far enough to cover a recorded snapshot.
-     * Recovery ignores a snapshot whose index is above the stored commit index.
+     * <p>A commit index that newly covers a recorded snapshot must be synced all the same. Otherwise the snapshot could
+     * be lost in a crash, because recovery ignores a snapshot whose index is above the stored commit index.
      */
     void sync() throws StorageException;
 

@@ -250,9 +250,10 @@ public final class RaftNode implements AutoCloseable {
     }
 
     /**
-     * Proposes an empty entry, which no state machine sees. The reply receives the entry's index once this node has
-     * applied it. Any member whose log reaches that index must have written to its log since this call. Like a
-     * configuration change, a barrier is accepted even when the disk has no room for commands.
+     * Proposes a barrier: an empty entry that no state machine sees. The reply receives the entry's index once this
+     * node has applied it. A barrier can test whether members are able to write: a member whose log reaches that index
+     * has written to its log since this call. Like a configuration change, a barrier is accepted even when the disk has
+     * no room for commands.
      */
     public void barrier(long deadlineNanos, Reply<Long> reply) {
         submit(new Request.Proposal(new byte[0], null, deadlineNanos, new Reply<@Nullable Object>() {

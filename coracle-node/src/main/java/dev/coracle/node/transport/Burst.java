@@ -50,8 +50,8 @@ public final class Burst {
     private static final ThreadLocal<@Nullable Burst> CURRENT = new ThreadLocal<>();
 
     /**
-     * The calls of {@link #run}, on all threads, that have deferred flushes which have not run yet. A timer runs any of
-     * those flushes that wait too long.
+     * The batches, on all threads, whose deferred flushes have not all run yet. The timer looks through this set to run
+     * the flushes that have waited too long.
      */
     private static final Set<Burst> WAITING = ConcurrentHashMap.newKeySet();
 
@@ -69,8 +69,8 @@ public final class Burst {
      */
     private static volatile boolean busy;
 
-    // The flushes that were deferred during this call of run() and have not run yet. Guarded by this object's monitor.
-    // This object is in WAITING exactly while it has such flushes.
+    // The deferred flushes of this batch that have not run yet. Guarded by this object's monitor. The batch is in the
+    // WAITING set if and only if it has such flushes.
     private final Set<Flush> deferred = new LinkedHashSet<>();
 
     /** The number of timer ticks since the oldest waiting flush was deferred. */

@@ -52,8 +52,9 @@ public final class DaemonThreads {
     }
 
     /**
-     * Returns a pool whose threads end when idle. Its queue is unbounded, so callers must limit what they submit. After
-     * shutdown, a task runs on the submitting thread, because another thread may be waiting for its result.
+     * Returns a pool whose threads end when idle. Its queue is unbounded, so callers must limit what they submit. A
+     * task that is submitted after shutdown is not rejected, because some thread may be waiting for the task's result.
+     * Such a task runs on the submitting thread.
      */
     public static ThreadPoolExecutor pool(String name, int threads) {
         ThreadPoolExecutor pool = new ThreadPoolExecutor(

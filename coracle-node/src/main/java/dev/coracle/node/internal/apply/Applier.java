@@ -85,8 +85,8 @@ public final class Applier extends ApplicationAgent {
     }
 
     /**
-     * Lets several replies share one socket write or thread wake-up; see {@link Burst}. That needs a real timer, so it
-     * is off in the simulator. Called before a dedicated thread starts to run this applier.
+     * Tells this applier that a dedicated thread is about to run it, rather than the simulator. Several replies may
+     * then share one socket write or thread wake-up. {@link Burst} does that sharing, and needs a real timer.
      */
     public void onRealThread() {
         hasRealThread = true;

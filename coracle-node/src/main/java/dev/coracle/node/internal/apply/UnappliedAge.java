@@ -9,8 +9,9 @@ import java.util.ArrayDeque;
  */
 public final class UnappliedAge {
     /**
-     * Limits how many samples of the commit index are kept. Two samples are at least {@code age / PRECISION} apart,
-     * where {@code age} is how long the oldest unapplied entry has waited. So even a very long wait needs few samples.
+     * Trades the accuracy of the measured age against memory. The age is estimated from timed samples of the commit
+     * index. A new sample is taken only if the previous one is older than the current age divided by this number. So
+     * even a very long wait needs few samples.
      */
     private static final int PRECISION = 64;
 

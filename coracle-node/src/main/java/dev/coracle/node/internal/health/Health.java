@@ -12,12 +12,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks whether this node's disk and state machine are healthy enough for the node to lead. Durations are counted in
- * ticks, so a pause of the whole process adds at most one election timeout to them. Used only by the node's event loop.
+ * Tracks whether this node's disk and state machine are healthy enough for the node to lead. Used only by the node's
+ * event loop.
  *
- * <p>Invariant: given the same fault, a follower starts to refuse leadership before a leader would try to hand over,
- * and keeps refusing for longer. A fault that all members share, such as a command that is slow everywhere, therefore
- * causes no election.
+ * <p>Durations are counted in ticks, so that a pause of the whole process is not mistaken for a fault. After a pause,
+ * the node makes up for at most one election timeout of missed ticks.
+ *
+ * <p>Invariant: a fault that all members share, such as a command that is slow everywhere, causes no election. To
+ * ensure this, a follower with a fault refuses leadership before a leader with the same fault would try to hand over.
+ * The follower also keeps refusing for longer than the leader keeps trying.
  */
 public final class Health {
     /**

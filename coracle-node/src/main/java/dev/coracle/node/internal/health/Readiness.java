@@ -8,8 +8,8 @@ import dev.coracle.raft.Message;
 
 /**
  * Decides whether this node is ready for requests. A ready node knows a leader, waits for no snapshot, and applies
- * committed entries promptly. To measure that, this class picks the current commit index as a target, and times how
- * long the node takes to apply it. Used only by the node's event loop.
+ * committed entries promptly. To measure promptness, this class notes the leader's current commit index, and times how
+ * long this node takes to apply the entries up to that index. Used only by the node's event loop.
  */
 public final class Readiness {
     private static final long NO_TARGET = -1;
@@ -22,9 +22,10 @@ public final class Readiness {
     private final Health health;
 
     /**
-     * Whether this node can be assumed to know the leader's commit index. An append carries that index, so one append
-     * is enough. The leader also sends the index in a separate message with each heartbeat, so hearing from the leader
-     * in two different ticks is enough too.
+     * Whether this node can be assumed to know the leader's commit index. Until then, a follower cannot tell how far
+     * behind it is. Set when an append arrives, because appends carry the commit index. Also set once the leader has
+     * been heard in two different ticks, because the leader sends its commit index in a separate message along with
+     * each heartbeat.
      */
     private boolean knowsLeaderCommit;
 
@@ -67,9 +68,9 @@ public final class Readiness {
     }
 
     /**
-     * Checks whether this node has applied the entries up to {@link #target}, an earlier commit index of the leader. If
-     * so, the leader's current commit index becomes the new target. Called at the end of each iteration of the event
-     * loop.
+     * Updates whether this node keeps up with the leader. Called at the end of each iteration of the event loop.
+     * {@link #target} holds an earlier commit index of the leader. Once this node has applied the entries up to that
+     * index, the leader's current commit index becomes the new target.
      */
     public void update() {
         if (!nodeState.knowsLeader()) {

@@ -37,9 +37,9 @@ public final class LeaderHandover {
     private static final int PAUSE_TIMEOUTS = 2;
 
     /**
-     * An unhealthy leader that finds no successor pauses before it asks the voters again, because each attempt delays
-     * proposals. If the leader still serves requests, the pause doubles each time, up to this multiple of the first
-     * pause.
+     * Limits the back-off of an unhealthy leader that finds no successor. Asking the voters to take over delays
+     * proposals, so the leader pauses between attempts. If the leader still serves requests, the pause doubles each
+     * time, up to this multiple of the first pause.
      */
     private static final int MAX_PAUSE_FACTOR = 32;
 
@@ -73,8 +73,8 @@ public final class LeaderHandover {
     private boolean offering;
 
     /**
-     * The back-off, in ticks, before an unhealthy leader asks the voters again to take over. It applies only while the
-     * leader still serves requests.
+     * The ticks added to the pause that an unhealthy leader makes after no voter agreed to take over. The value grows
+     * each time that all voters decline. It is added only while the leader still serves requests.
      */
     private long extraPauseTicks;
 
@@ -203,9 +203,11 @@ public final class LeaderHandover {
     }
 
     /**
-     * Makes a leader step down when it has a fault, such as a full disk, and can no longer commit. It does not try a
-     * leadership transfer, which would fail if the reachable voters need a snapshot that this node cannot provide. This
-     * method is not called for a leader that is merely slow.
+     * Makes this leader step down because it has a fault, such as a full disk, and can no longer commit. Not called for
+     * a leader that is merely slow.
+     *
+     * <p>No leadership transfer is tried, because a successor must first catch up with this leader's log. The reachable
+     * voters may need a snapshot for that, and this node may be unable to provide one.
      */
     public void stepDownWithoutSuccessor(String fault) {
         if (core.leader() == id) {

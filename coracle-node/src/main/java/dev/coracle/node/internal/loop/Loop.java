@@ -271,9 +271,9 @@ public final class Loop extends NodeAgent {
         if (room) {
             work += tick(nowNanos) + takeFetched() + transportEvents.take(nowNanos) + messageIntake.take(nowNanos);
         }
-        // Let fast failover, the early election after a leader's crash, proceed even if the queue of disk writes is
-        // full. Otherwise its expired timer would keep this thread spinning. This is safe because it only starts a
-        // pre-vote, which writes nothing.
+        // Fast failover starts an early election after a leader's crash. It runs even if the queue of disk writes is
+        // full, since its expired timer would otherwise keep this thread spinning. A full queue does no harm here: fast
+        // failover only starts a pre-vote, and a pre-vote writes nothing.
         failover.advance(nowNanos);
         work += requestIntake.take(nowNanos) + dispatcher.dispatch(room, nowNanos);
         work += handleReadies(nowNanos);

@@ -141,12 +141,12 @@ public final class CommitHandler {
     }
 
     /**
-     * Applies a committed configuration change to the Raft core, or refuses it if it is invalid. All nodes see the same
-     * changes in the same order, so they all reach the same result.
+     * Applies a committed configuration change to the Raft core, or refuses the change if it is invalid. All nodes see
+     * the same changes in the same order, so they all reach the same result.
      *
-     * <p>There is one exception. A node that joins a raft-rs cluster starts with a configuration that is newer than its
-     * log, so it may refuse an old change that the others accepted. This is harmless, because each member's role is
-     * still decided by the last change that names the member.
+     * <p>The exception is a node that joins a raft-rs cluster. It starts with a recent configuration, and then replays
+     * older changes from the log. So it may refuse an old change that the other nodes accepted. It still ends up with
+     * the same configuration, because a member's role depends only on the last change that names the member.
      */
     private ApplyWork.Change applyConfigurationChange(Entry entry, Request.@Nullable Replicated<?> request) {
         String reason;

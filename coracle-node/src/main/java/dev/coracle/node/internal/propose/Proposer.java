@@ -49,9 +49,9 @@ public final class Proposer {
     }
 
     /**
-     * Takes waiting requests until the collected commands fill one append message. Commands are collected so that they
-     * can be proposed together, and configuration changes are proposed singly. If another node leads, the requests fail
-     * instead. The caller must then call {@link #proposeBatch} to propose the commands that are still collected.
+     * Starts to propose the waiting requests, or fails them if another node leads. A configuration change is proposed
+     * on its own. Commands are collected into a batch, and this method stops when the batch fills one append message.
+     * The caller must afterwards call {@link #proposeBatch} to propose that batch.
      *
      * @param hasRoom whether the disk can take more entries; if not, a leader's requests keep waiting
      * @return the number of requests taken from the waiting queue

@@ -48,11 +48,11 @@ public final class LeaderLease {
 
     /**
      * The last time at which this leader sent a waiver: a heartbeat that tells a follower that no lease depends on it.
-     * Valid only if {@link #waived} is true.
+     * Used only to check the invariant below, and valid only if {@link #waived} is true.
      *
-     * <p>Invariant: no waiver is sent between the start of the heartbeat round that establishes a lease and the end of
-     * that lease. The reason is that a follower's reply to any heartbeat in that period may count towards the lease's
-     * quorum.
+     * <p>Invariant: no waiver is sent from the start of a lease's heartbeat round until that lease ends. A follower's
+     * reply to any heartbeat in that period may count towards the lease's quorum. But a follower that has received a
+     * waiver may vote early, which would break the lease.
      */
     private long waivedNanos;
 
@@ -77,7 +77,7 @@ public final class LeaderLease {
 
     /**
      * Records that a read has asked for the lease. If {@code fastFailover} is set, the leader holds a lease only while
-     * reads keep asking, because a lease delays elections.
+     * reads keep asking. The reason is that followers must wait out the lease before they replace a crashed leader.
      */
     void demand() {
         demanded = true;
@@ -94,9 +94,10 @@ public final class LeaderLease {
 
     /**
      * Decides whether the next heartbeat tells followers that no lease depends on them, so that they can vote early if
-     * this leader dies. Such a heartbeat is sent only with {@code fastFailover}, and only if no read has asked for the
-     * lease for two lease lengths. A final lease may still start during the first length, and has expired by the end of
-     * the second.
+     * this leader dies. Such a heartbeat is sent only with {@code fastFailover}, and only when every lease has expired.
+     *
+     * <p>That is certain two lease lengths after a read last asked for the lease. A lease can start up to one lease
+     * length after that read, and then lasts for one more.
      */
     public boolean maybeWaive() {
         long nowNanos = now();

@@ -184,8 +184,9 @@ public final class LinearizableReads {
         PendingReads.Batch answered = pending.answered(state.context());
         if (answered != null) {
             if (answered.leaderTerm() != 0 && answered.leaderTerm() == leadingTermNow()) {
-                // This node leads in the term in which it made the ReadIndex request. A node cannot become leader twice
-                // in one term, so it has led ever since, and a quorum of its followers confirmed the request.
+                // The answer may renew the lease only if a quorum confirmed this node's own leadership. That is so
+                // here: this node made the request as leader, and still leads in the same term. A node cannot become
+                // leader twice in one term, so this node has led the whole time.
                 lease.confirmed(answered.leaderTerm(), answered.askedNanos());
             }
             if (!answered.reads().isEmpty()) {
@@ -203,8 +204,8 @@ public final class LinearizableReads {
     }
 
     /**
-     * Queues for the state machine each read whose read index has been reached, meaning that the entry at that index is
-     * already queued. The read therefore runs after that entry is applied.
+     * Hands confirmed reads to the state machine's queue. A read is queued only after the entry at its read index has
+     * been queued, so the read runs after that entry is applied.
      */
     public void queueReached() {
         confirmedReads.removeIf(confirmed -> {

@@ -88,8 +88,9 @@ final class PendingReads {
     }
 
     /**
-     * Tells whether a lease renewal is already under way. That is so if the newest unanswered ReadIndex request was
-     * made at or after {@code nanos}, and its answer can renew the lease in {@code leaderTerm}.
+     * Tells whether a recent ReadIndex request will renew the lease once it is answered. Only the newest unanswered
+     * request is checked. It must have been made at or after {@code nanos}, and be able to renew the lease of
+     * {@code leaderTerm}.
      */
     boolean hasLeaderRoundSince(long leaderTerm, long nanos) {
         Batch last = asked.peekLast();

@@ -61,7 +61,8 @@ final class DeadlineWheel {
         if (slice == lastSlice) {
             return;
         }
-        // Visit the last visited time slice again, because more of its deadlines may have passed since then.
+        // Start with the time slice in which the previous scan ended. That slice was not over then, so it may still
+        // hold requests that have expired since.
         long from = Math.max(lastSlice, slice - BUCKETS + 1);
         for (long s = from; s <= slice; s++) {
             visit(bucket(s), nowNanos, false, expired);

@@ -91,8 +91,9 @@ public abstract class Request<T extends @Nullable Object> {
     }
 
     /**
-     * Marks the request as unfinished again after its callback threw {@link OutOfMemoryError}, because the caller may
-     * not have been notified. The error stops the node, which then keeps trying to fail the request.
+     * Marks the request as unfinished again after its reply threw {@link OutOfMemoryError}, because the caller may not
+     * have been notified. The error stops the node. A stopped node keeps trying to fail its unfinished requests, so the
+     * caller still gets an answer.
      */
     private OutOfMemoryError reopened(OutOfMemoryError error) {
         open = true;
@@ -175,8 +176,8 @@ public abstract class Request<T extends @Nullable Object> {
             } else {
                 done(result);
             }
-            // Free the result now. This request stays reachable until all entries that were queued for the state
-            // machine together with its entry have been applied.
+            // Drop the result, so that it can be garbage collected now. This request itself stays reachable until the
+            // state machine has applied the whole batch of entries that it belongs to.
             result = null;
         }
     }

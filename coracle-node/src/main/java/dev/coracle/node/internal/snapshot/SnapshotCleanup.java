@@ -46,8 +46,9 @@ public final class SnapshotCleanup {
     private final Set<EntryId> stored = new LinkedHashSet<>();
 
     /**
-     * The newest snapshot that the node relies on, or null if no old snapshots need deleting. The next cleanup deletes
-     * the snapshots older than this one, except for the number that the node is configured to keep.
+     * Tells the next cleanup which old snapshots to delete, or is null if none need deleting. This is the newest
+     * snapshot that the node relies on. Older snapshots are deleted until only {@code keptSnapshots} remain, counting
+     * this one.
      */
     private @Nullable EntryId purgeUpTo;
 
@@ -73,8 +74,9 @@ public final class SnapshotCleanup {
      */
     public void recover(SnapshotStore store, long group, StoredLog log) throws StorageException {
         if (log.recoveredState().isEmpty()) {
-            // The log has no hard state, and a node in that state is never sent a snapshot. If a snapshot exists
-            // anyway, the log was lost, and the snapshot may be the only remaining copy of the data. Delete nothing.
+            // The log has no hard state, so this node looks new. But a new node has no snapshots: none is sent to it
+            // before it has stored a hard state. If a snapshot exists anyway, the log was lost, and the snapshot may be
+            // the only remaining copy of the data. Delete nothing.
             return;
         }
         for (EntryId id : store.list(group)) {
@@ -141,8 +143,8 @@ public final class SnapshotCleanup {
     }
 
     /**
-     * Starts a cleanup, and returns a task that says which snapshots to delete. Call {@link #onRecorded} first for
-     * every snapshot whose metadata is about to be written to the log, or it may be deleted.
+     * Starts a cleanup, and returns a task that says which snapshots to delete. If a snapshot's metadata is about to be
+     * written to the log, call {@link #onRecorded} first. Otherwise the cleanup may delete that snapshot as unused.
      */
     SnapshotWork.Clean begin() {
         EntryId wanted = waiting == null ? null : idOf(waiting);

@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
  * Holds committed entries, in log order, until they may be applied. A configuration change waits until a commit index
  * that covers it is on disk, and later entries wait with it. Used only by the node's event loop.
  *
- * <p>Invariant: once a configuration has taken effect on a node, a restart never goes back to an older one. The
- * operator may have discarded the disks of removed members, and the older configuration would wait for those members
- * forever.
+ * <p>Invariant: once a configuration has taken effect on a node, a restart never goes back to an older one. An older
+ * configuration may need removed members for its quorum. If the operator has discarded their disks, the node would wait
+ * for them forever.
  */
 public final class CommittedEntries {
     private final OutstandingWrites writes;

@@ -31,8 +31,9 @@ public final class OutstandingWrites {
     private final long hangTicks;
 
     /**
-     * The number of writes that were submitted and that {@link #takeDone} has not returned yet. It exceeds
-     * {@code maxOutstanding} by at most one, because callers check {@link #hasRoom} first.
+     * The number of writes that were submitted and that {@link #takeDone} has not returned yet. Callers check
+     * {@link #hasRoom} before they submit, except for {@link #addCommit}. That one write may take the count to
+     * {@code maxOutstanding + 1}.
      */
     private int count;
 
@@ -52,12 +53,15 @@ public final class OutstandingWrites {
     private long durableCommit;
 
     /**
-     * Whether a hard state has been written since this node started. {@code stateDurable} tells whether any hard state,
-     * from this run or an earlier one, is durable. Without a durable hard state, the node would look like a new node
-     * after a restart.
+     * Whether a hard state has been written since this node started, though perhaps not synced yet. Used only to set
+     * {@link #stateDurable} after the sync.
      */
     private boolean stateWritten;
 
+    /**
+     * Whether any hard state, from this run or an earlier one, is durable. Without a durable hard state, the node would
+     * look like a new node after a restart.
+     */
     private boolean stateDurable;
 
     /** The tick at which a write last finished, or at which a write was submitted to an idle storage writer. */
@@ -108,8 +112,11 @@ public final class OutstandingWrites {
     }
 
     /**
-     * Postpones a write if it changes nothing but the commit index. The Raft core may have attached messages to the
-     * write, to be sent once it is durable. Such a write is postponed only if all earlier writes are durable.
+     * Postpones a write if it changes nothing but the commit index.
+     *
+     * <p>A write may carry messages from the Raft core, which must wait until everything written so far is durable.
+     * Postponing the write releases its messages at once. So a write with messages is postponed only if all earlier
+     * writes are already durable.
      *
      * @return true if the write was postponed; the caller then treats it as finished
      */
