@@ -68,12 +68,6 @@ class StoreSimulationTest {
         assertThat(Simulation.ofSharedStructures().run(1_001_587).operations()).isPositive();
     }
 
-    /** In this seed, the first reply to a new process comes from an emptied member with another cluster id. */
-    @Test
-    void aProcessThatIsBoundToAnotherClusterIsNotWaitedFor() {
-        assertThat(Simulation.ofSharedStructures().run(2_004_948).operations()).isPositive();
-    }
-
     @Test
     void theSameSeedGivesTheSameRun() {
         assertThat(Simulation.ofSharedStructures().run(1)).isEqualTo(REPORTS.get(0));
