@@ -15,6 +15,7 @@ import dev.coracle.StartException;
 import dev.coracle.StateMachine;
 import dev.coracle.StoppedMember;
 import dev.coracle.codec.Dialect;
+import dev.coracle.internal.settings.Version;
 import dev.coracle.internal.state.SnapshotHead;
 import dev.coracle.node.FileDisk;
 import dev.coracle.node.SnapshotStore;
@@ -597,6 +598,31 @@ class DiskMachineTest {
     @ParameterizedTest
     @ValueSource(strings = {"head-3.zip", "copy-list.zip"})
     void theFirstCheckpointsAreStillRead(String archive) throws Exception {
+        unpack(archive);
+
+        assertThat(lines(start("a", new FileJournal()))).containsExactly("one", "two", "three");
+        assertThat(lines(start("b", new FileJournal()))).containsExactly("one", "two");
+    }
+
+    /** The snapshots require level 5, and an entry behind them also application version 1. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theFirstFilesThatRequireLevel5AreStillRead(boolean onDisk) throws Exception {
+        unpack(onDisk ? "level-5-disk.zip" : "level-5-heap.zip");
+
+        for (String name : List.of("a", "b")) {
+            StateMachine<String, Long> machine = onDisk ? new FileJournal() : new Journal();
+            assertThatThrownBy(builder(name, machine)::start)
+                    .hasMessageContaining("requires application version 1 at Coracle level 5");
+            try (var raft = builder(name, machine).applicationVersion(1).start()) {
+                assertThat(raft.propose("three").join()).isEqualTo(3);
+                assertThat(Internals.engine(raft).replica().required()).isEqualTo(new Version(5, onDisk, 1));
+            }
+        }
+    }
+
+    /** Unpacks the directory of member {@code a}, and restores the backup as that of {@code b}. */
+    private void unpack(String archive) throws Exception {
         try (ZipInputStream zip = new ZipInputStream(getClass().getResourceAsStream(archive))) {
             for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
                 Path file = root.resolve(entry.getName());
@@ -607,8 +633,5 @@ class DiskMachineTest {
         try (InputStream backup = Files.newInputStream(root.resolve("backup"))) {
             StoppedMember.restore(backup, root.resolve("b"));
         }
-
-        assertThat(lines(start("a", new FileJournal()))).containsExactly("one", "two", "three");
-        assertThat(lines(start("b", new FileJournal()))).containsExactly("one", "two");
     }
 }
