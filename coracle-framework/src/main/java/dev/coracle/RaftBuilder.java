@@ -345,7 +345,7 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Tells which {@linkplain MemberReport#level level of Coracle} a command needs, for commands that were introduced
+     * Tells which {@linkplain MemberReport#formatLevel level of Coracle} a command needs, for commands that were introduced
      * together with a Coracle release instead of an {@link #applicationVersion}; by default 0. A command of level 2 is refused
      * while a member was last seen with level 1, and does not prevent a rollback. Higher levels work like {@link
      * #commandVersion}. The number 4 stands for level 3 with a {@link DiskStateMachine} on every member; level 5 asks for no
@@ -478,7 +478,7 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
 
     /**
      * Whether the process may end while the member runs. By default it may, as all threads of the member are daemons; with
-     * {@code false} the process lives until the member has stopped.
+     * {@code false} the process lives until the member has stopped. It has no effect in a {@link World} with threads of its own.
      */
     public RaftBuilder<C, R, S> daemonThreads(boolean value) {
         settings.daemonThreads = value;
@@ -590,12 +590,7 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
      * @throws StorageException if the disk fails, or what is on it is damaged
      */
     public Raft<C, R, S> start(World world) throws StartException, StorageException {
-        Raft<C, R, S> started = start(world, settings.machine);
-        if (!settings.daemonThreads && world.threads() instanceof RealThreads) {
-            // One thread that is no daemon keeps the process; those that work need not be changed for it.
-            world.threads().runToEnd("coracle-" + Long.toUnsignedString(started.id()), started.engine()::awaitStopped);
-        }
-        return started;
+        return start(world, settings.machine);
     }
 
     /**
@@ -611,7 +606,12 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
             // It must not adopt the dialect of a cluster that it joins.
             checked.dialect = Dialect.NATIVE;
         }
-        return new Raft<>(checked, Engine.start(checked, world));
+        Raft<C, R, S> started = new Raft<>(checked, Engine.start(checked, world));
+        if (!checked.daemonThreads && world.threads() instanceof RealThreads) {
+            // One thread that is no daemon keeps the process; those that work need not be changed for it.
+            world.threads().runToEnd("coracle-" + Long.toUnsignedString(started.id()), started.engine()::awaitStopped);
+        }
+        return started;
     }
 
     private Duration positive(String field, Duration value) {

@@ -15,6 +15,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class SingleMemberTest {
     @TempDir
@@ -47,11 +49,13 @@ class SingleMemberTest {
         assertThat(raft.openSession().join().propose(longest).join()).isEqualTo(2);
     }
 
-    @Test
-    void aMemberKeepsItsProcessIfItIsToldTo() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aMemberKeepsItsProcessIfItIsToldTo(boolean observed) throws Exception {
         List<Thread> before = keepers();
+        var builder = cluster.builder("keeper").daemonThreads(false);
         try (Raft<String, Long, Journal> raft =
-                cluster.builder("keeper").daemonThreads(false).start()) {
+                observed ? builder.start(World.real(), new Journal()) : builder.start()) {
             assertThat(keepers()).hasSize(before.size() + 1);
             raft.propose("one").join();
         }
