@@ -50,7 +50,7 @@ public interface Codec<T extends @Nullable Object> {
      * @param <T> the commands
      */
     interface Leveled<T> extends Codec<T> {
-        /** The {@linkplain MemberReport#level level} that a command needs, from 5 on; otherwise 0. It must be fast. */
+        /** The {@linkplain MemberReport#formatLevel level} that a command needs, from 5 on; otherwise 0. It must be fast. */
         int levelOf(T command);
     }
 

@@ -44,7 +44,7 @@ public final class EntryInfo {
     }
 
     /**
-     * The {@linkplain MemberReport#level level of Coracle} that the cluster requires at this place in the log, or 0. It is the
+     * The {@linkplain MemberReport#formatLevel level of Coracle} that the cluster requires at this place in the log, or 0. It is the
      * same on every member, also after a snapshot, and no member of a lower level applies the entry.
      */
     public int requiredLevel() {

@@ -24,11 +24,12 @@ import java.util.List;
  * @param warnings what an operator should look at, a sentence each
  * @param unreadyReason why it is not {@linkplain RaftStatus#isReady ready}; empty if it is, or if its version does not say
  * @param vitals early signs of trouble; {@link Vitals#UNKNOWN} if its version reports none
- * @param level which formats its Coracle can read: 1 and 2 for the first two releases, 3 for the first whose members
- *     state their versions, and 5 for the next; 0 if it is unknown. No member reports 4, see {@link RaftBuilder#commandLevel}
+ * @param level 1 and 2 for the first two releases of Coracle, and for all later ones 3, or 4 if the member is {@link #onDisk};
+ *     0 if it is unknown. {@link #formatLevel} tells the later releases apart
  * @param applicationVersion its {@link RaftBuilder#applicationVersion}
  * @param transfers the snapshots that it is sending; empty if its version does not say
- * @param onDisk whether its machine is a {@link DiskStateMachine}
+ * @param formatLevel which formats its Coracle can read, whatever its machine: 1, 2 and 3 for the first three releases, and 5
+ *     for the next; 0 if it is unknown
  * @param heap that of its process; {@link Heap#UNKNOWN} if its version does not say
  * @param sessionBytes the results that it keeps on the heap for client sessions; 0 if its version does not say
  */
@@ -50,7 +51,7 @@ public record MemberReport(
         int level,
         int applicationVersion,
         List<SnapshotTransfer> transfers,
-        boolean onDisk,
+        int formatLevel,
         Heap heap,
         long sessionBytes) {
 
@@ -60,7 +61,7 @@ public record MemberReport(
         transfers = List.copyOf(transfers);
     }
 
-    /** A report without the heap, and without the flag for the disk, which level 4 stands for. */
+    /** A report without the heap, whose {@link #formatLevel} follows from its level. */
     public MemberReport(
             Member member,
             String silence,
@@ -97,7 +98,7 @@ public record MemberReport(
                 level,
                 applicationVersion,
                 transfers,
-                level == Version.STATED_ON_DISK,
+                new Version(level, applicationVersion).level(),
                 Heap.UNKNOWN,
                 0);
     }
@@ -197,12 +198,17 @@ public record MemberReport(
         return level == Version.FIRST_LEVEL;
     }
 
+    /** Whether the member's machine is a {@link DiskStateMachine}. */
+    public boolean onDisk() {
+        return level == Version.STATED_ON_DISK;
+    }
+
     /** Coracle's version and level and the application's version, as far as they are known, for people. */
     public String versionText() {
         if (level == 0) {
             return version;
         }
-        return (version.isEmpty() ? "" : version + ", ") + "level " + level + (onDisk ? " on disk" : "")
+        return (version.isEmpty() ? "" : version + ", ") + "level " + formatLevel + (onDisk() ? " on disk" : "")
                 + (level < Version.STATED_LEVEL ? "" : ", application " + applicationVersion);
     }
 }

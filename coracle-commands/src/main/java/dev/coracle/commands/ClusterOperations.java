@@ -92,7 +92,7 @@ final class ClusterOperations {
         ArrayNode members = json.putArray("members");
         for (MemberReport report : reports) {
             ObjectNode member = describe(report.member(), members.addObject());
-            member.put("level", report.level());
+            member.put("level", report.level()).put("formatLevel", report.formatLevel());
             if (!report.isAnswered()) {
                 member.put("silence", report.silence());
                 continue;

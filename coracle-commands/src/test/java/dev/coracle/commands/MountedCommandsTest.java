@@ -150,6 +150,17 @@ class MountedCommandsTest {
         }
     }
 
+    @Test
+    void theLevelInTheStatusStillTellsWhichMachinesAreOnDisk(@TempDir Path root) throws Exception {
+        try (var heap = member(root.resolve("heap")).start();
+                var disk = onDisk(root.resolve("disk")).start()) {
+            run("cluster", "status", "--json", "--at=" + heap.raftAddress());
+            assertThat(output).contains("\"level\":3,\"formatLevel\":5,", "\"onDisk\":false");
+            run("cluster", "status", "--json", "--at=" + disk.raftAddress());
+            assertThat(output).contains("\"level\":4,\"formatLevel\":5,", "\"onDisk\":true");
+        }
+    }
+
     private void awaitStatus(String at, String pattern) throws InterruptedException {
         do {
             if (Thread.interrupted()) {

@@ -90,6 +90,11 @@ public record Version(int level, boolean onDisk, int application) {
         return onDisk && !isFlagged() ? STATED_ON_DISK : level;
     }
 
+    /** The level as the first part of a statement has it, which claims no more than level 3. */
+    public int statedNumber() {
+        return onDisk ? STATED_ON_DISK : Math.min(level, STATED_LEVEL);
+    }
+
     /** Writes a requirement. */
     public ByteWriter write(ByteWriter out) {
         out.int32(number()).int32(application);
@@ -105,9 +110,9 @@ public record Version(int level, boolean onDisk, int application) {
                 : version;
     }
 
-    /** Writes the first part of a statement, which claims no more than level 3. */
+    /** Writes the first part of a statement. */
     public ByteWriter writeStated(ByteWriter out) {
-        return new Version(Math.min(level, STATED_LEVEL), onDisk, application).write(out);
+        return out.int32(statedNumber()).int32(application);
     }
 
     /** Writes the second part of a statement, behind all that release 86047c16 reads. */

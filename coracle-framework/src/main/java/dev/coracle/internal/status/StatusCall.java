@@ -97,10 +97,10 @@ public final class StatusCall {
                 status.warnings(),
                 status.activity().unreadyReason(),
                 status.activity().vitals(),
-                stated.level(),
+                stated.statedNumber(),
                 stated.application(),
                 transfers,
-                stated.onDisk(),
+                stated.level(),
                 heap,
                 sessionBytes);
     }
@@ -125,7 +125,7 @@ public final class StatusCall {
                 .int32(vitals.toleratedFailures())
                 .int64(vitals.unappliedAge().toMillis())
                 .int64(vitals.usableBytes());
-        Version stated = new Version(report.level(), report.onDisk(), report.applicationVersion());
+        Version stated = new Version(report.formatLevel(), report.onDisk(), report.applicationVersion());
         stated.writeStated(out).int32(report.transfers().size());
         for (SnapshotTransfer transfer : report.transfers()) {
             out.int64(transfer.receiver())
@@ -197,10 +197,10 @@ public final class StatusCall {
                 warnings,
                 unreadyReason,
                 vitals,
-                stated.level(),
+                stated.statedNumber(),
                 stated.application(),
                 transfers,
-                stated.onDisk(),
+                stated.level(),
                 heap,
                 sessionBytes);
     }

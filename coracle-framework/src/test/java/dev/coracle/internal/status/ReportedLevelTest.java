@@ -24,6 +24,7 @@ class ReportedLevelTest {
         String reply = BEFORE_VERSION + stated + "00000007" + "00000000" + appended;
         MemberReport report =
                 StatusCall.decode(Member.voter(1, "host:1"), HexFormat.of().parseHex(reply));
+        assertThat(report.level()).as("the level that release 86047c16 reads").isEqualTo(Integer.parseInt(stated));
         assertThat(report.versionText()).isEqualTo(text);
         assertThat(HexFormat.of().formatHex(StatusCall.encode(report))).startsWith(reply);
     }

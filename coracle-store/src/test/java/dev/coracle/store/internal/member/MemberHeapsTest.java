@@ -36,7 +36,7 @@ class MemberHeapsTest {
                 0,
                 0,
                 List.of(),
-                false,
+                0,
                 heap,
                 0);
         heaps.note(round, List.of(report));
