@@ -46,10 +46,11 @@ public final class ClientPorts {
     private static final long HANDSHAKE_SECONDS = 10;
     private static final long CLOSE_MILLIS = 1_000;
 
-    /** How much of a connection is read at once, and how often before the others get their turn. */
-    private static final int MAX_READ_BYTES = 16 << 10;
-
-    private static final int READS_PER_TURN = 4;
+    /**
+     * How much of a connection is read before the others get their turn. These bytes can begin 200 calls or cancel 600, and another
+     * client's renewal waits for two or three turns.
+     */
+    private static final int MAX_READ_BYTES = 8 << 10;
 
     /** Silent connections are pinged, so that those of dead clients give their places back. */
     private static final long PING_SECONDS = 60;
@@ -165,8 +166,8 @@ public final class ClientPorts {
             }
             channel.closeFuture().addListener(closed -> connections.release());
             channel.config()
-                    .setRecvByteBufAllocator(new AdaptiveRecvByteBufAllocator(64, 2 << 10, MAX_READ_BYTES)
-                            .maxMessagesPerRead(READS_PER_TURN));
+                    .setRecvByteBufAllocator(
+                            new AdaptiveRecvByteBufAllocator(64, 2 << 10, MAX_READ_BYTES).maxMessagesPerRead(1));
             channel.pipeline().addLast(new Admission(methods));
             if (encrypted) {
                 channel.pipeline().addLast(TlsGuard.installer(trust, failure -> {
