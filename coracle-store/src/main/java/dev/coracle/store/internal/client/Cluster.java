@@ -38,6 +38,11 @@ public interface Cluster extends AutoCloseable {
 
     Optional<Raft<?, ?, ?>> member();
 
+    /** The term of this process's member, or 0 if there is none. */
+    default long term() {
+        return member().map(Raft::term).orElse(0L);
+    }
+
     /** The status of this member's own state; null in a client. */
     @Nullable
     StoreStatus localStatus();

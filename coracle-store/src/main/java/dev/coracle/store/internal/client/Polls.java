@@ -20,10 +20,15 @@ import org.jspecify.annotations.Nullable;
  * <p>A member that has no place for a question still answers it if there is news, and otherwise refuses it. Such questions are
  * put off, and asked again in turn at a limited rate. A process may have more questions under way than a member lets wait, so
  * those that wait never keep the others from being asked.
+ *
+ * <p>A question that times out is put off too, and gets twice the time. A member whose backlog is longer than the timeout would
+ * otherwise work only on questions whose time is almost up, and answer none in time.
  */
 public final class Polls {
     /** A poll lasts half of this time if nothing happens. */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+    private static final Duration MAX_TIMEOUT = TIMEOUT.multipliedBy(8);
 
     static final long ROUND_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
@@ -70,6 +75,7 @@ public final class Polls {
         final Request.Question question;
         final int places;
         final long sinceNanos;
+        volatile Duration timeout = TIMEOUT;
         volatile @Nullable CompletableFuture<Reply> sent;
 
         /** Guarded by its sender. */
@@ -133,10 +139,10 @@ public final class Polls {
             try {
                 CompletableFuture<Reply> sent = stopped.getAsBoolean()
                         ? CompletableFuture.failedFuture(Failures.stopped())
-                        : cluster.poll(poll.question, TIMEOUT);
+                        : cluster.poll(poll.question, poll.timeout);
                 poll.sent = sent;
                 scheduler.whenAnswered(
-                        sent, TIMEOUT, (reply, failure) -> onAnswer(poll, reply, failure), thrown -> putOff(poll));
+                        sent, poll.timeout, (reply, failure) -> onAnswer(poll, reply, failure), thrown -> putOff(poll));
             } catch (RuntimeException | Error thrown) {
                 release(poll);
                 throw thrown;
@@ -150,9 +156,15 @@ public final class Polls {
                     : reply instanceof Reply.Refused refused
                             ? new StoreException(refused.kind(), refused.text())
                             : null;
+            boolean timedOut = problem instanceof RaftException raft && raft.kind() == RaftException.Kind.TIMED_OUT;
+            if (timedOut && poll.timeout.compareTo(MAX_TIMEOUT) < 0) {
+                poll.timeout = poll.timeout.multipliedBy(2);
+            }
             if (problem == null) {
                 poll.complete(reply);
-            } else if (!Failures.isOverload(problem) && (failure == null || !Failures.isStarting(failure))) {
+            } else if (!timedOut
+                    && !Failures.isOverload(problem)
+                    && (failure == null || !Failures.isStarting(failure))) {
                 poll.completeExceptionally(problem);
             } else {
                 if (scheduler.nanoTime() - poll.sinceNanos >= TIMEOUT.toNanos()) {

@@ -10,6 +10,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Sends a command that does no harm twice again and again, until one copy is answered. The framework never repeats a command
  * without a session, so a single copy would wait for a leader that hangs, long after that was replaced.
+ *
+ * <p>A member knows when the leader may have changed, and until then waits for its latest copy. Otherwise a crowd's renewals would
+ * multiply just when the leader is slow.
  */
 public final class Resender {
     private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -19,6 +22,11 @@ public final class Resender {
     private final Request.Command command;
     private final long deadlineNanos;
     private final CompletableFuture<Reply> outcome = new CompletableFuture<>();
+
+    /** The latest copy, and the term before it was sent. Used by one step after the other. */
+    private CompletableFuture<?> latest = CompletableFuture.completedFuture(true);
+
+    private long latestTerm;
 
     private Resender(Cluster cluster, Scheduler scheduler, Request.Command command, Duration timeout) {
         this.cluster = cluster;
@@ -41,11 +49,14 @@ public final class Resender {
         }
         Duration timeLeft = Duration.ofNanos(Math.max(1, deadlineNanos - scheduler.nanoTime()));
         boolean last = timeLeft.toNanos() <= INTERVAL_NANOS || scheduler.isClosed();
-        scheduler.whenAnswered(
-                cluster.propose(command, timeLeft),
-                timeLeft,
-                (reply, failure) -> onAnswer(reply, failure, last),
-                Scheduler.failing(outcome));
+        long term = cluster.term();
+        if (last || latest.isDone() || term == 0 || term != latestTerm) {
+            CompletableFuture<Reply> copy = cluster.propose(command, timeLeft);
+            latest = copy;
+            latestTerm = term;
+            scheduler.whenAnswered(
+                    copy, timeLeft, (reply, failure) -> onAnswer(reply, failure, last), Scheduler.failing(outcome));
+        }
         if (!last) {
             scheduler.schedule(this::sendCopy, INTERVAL_NANOS, Scheduler.failing(outcome));
         }

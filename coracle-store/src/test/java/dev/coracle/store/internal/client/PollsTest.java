@@ -24,7 +24,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** The polls and watches of a connected process, with a member whose answers the test gives. */
+/** The polls, watches and repeated commands of a process, with a member whose answers the test gives. */
 class PollsTest implements Cluster {
     private static final Span KEY = Span.of("a");
     private static final Reply FULL = new Reply.Refused(StoreException.Kind.OVERLOADED, "no place");
@@ -35,6 +35,9 @@ class PollsTest implements Cluster {
     private final Requests requests = new Requests(this, scheduler, Duration.ofSeconds(10));
     private final Watches watches = new Watches(requests, threads.dependents());
     private final List<Request.Question> asked = new ArrayList<>();
+    private final List<CompletableFuture<Reply>> proposed = new ArrayList<>();
+    private long term = 1;
+    private Duration lastTimeout = Duration.ZERO;
     private Function<Request.Question, CompletableFuture<Reply>> member = question -> new CompletableFuture<>();
 
     private CompletableFuture<Reply> changes(long revision) {
@@ -88,6 +91,24 @@ class PollsTest implements Cluster {
     }
 
     @Test
+    void aWatchGetsItsEventFromAMemberWhoseBacklogIsLongerThanTheFirstTimeout() {
+        Event event = new Event(new KeyValue(KEY.key(), KEY.key(), 1, 1, 1, 0), null);
+        member = question -> revisionOf(question) > 1
+                ? new CompletableFuture<>()
+                : lastTimeout.toSeconds() < 60
+                        ? CompletableFuture.failedFuture(Failures.retryable(RaftException.Kind.TIMED_OUT, "too late"))
+                        : CompletableFuture.completedFuture(
+                                new Reply.Changes(List.of(event), new Request.Cursor(0, 2, 0)));
+        List<Event> heard = new ArrayList<>();
+        var unused = watches.follow(KEY, 1, heard::addAll);
+
+        passRounds(3);
+
+        assertThat(heard).containsExactly(event);
+        assertThat(lastTimeout).as("the timeout of the next poll").hasSeconds(10);
+    }
+
+    @Test
     void aWatchOutlastsATimeoutThatAnEarlierVersionReportsAsARefusal() {
         String text = "the query threw: dev.coracle.RaftException: the member did not get to the read in time";
         member = question -> CompletableFuture.failedFuture(new RaftException(
@@ -102,6 +123,25 @@ class PollsTest implements Cluster {
 
         assertThat(watch.ended().isDone()).isFalse();
         assertThat(asked).hasSize(3);
+    }
+
+    @Test
+    void aMemberRepeatsARenewalOnlyInANewTermOrAfterAnUnknownOutcome() {
+        CompletableFuture<Reply> renewed = requests.repeat(new Request.Renew(1), Duration.ofSeconds(10));
+        passRounds(40);
+        assertThat(proposed).hasSize(1);
+
+        term++;
+        passRounds(40);
+        assertThat(proposed).hasSize(2);
+
+        proposed.get(1).completeExceptionally(new IllegalStateException("the connection is lost"));
+        passRounds(40);
+        assertThat(proposed).hasSize(3);
+
+        Reply reply = new Reply.Changes(List.of(), new Request.Cursor(0, 1, 0));
+        proposed.get(2).complete(reply);
+        assertThat(renewed).isCompletedWithValue(reply);
     }
 
     @Test
@@ -145,22 +185,30 @@ class PollsTest implements Cluster {
     public CompletableFuture<Reply> poll(Request.Question question, Duration timeout) {
         threads.use();
         asked.add(question);
+        lastTimeout = timeout;
         return member.apply(question);
     }
 
     @Override
     public CompletableFuture<Reply> propose(Request.Command command, Duration timeout) {
-        throw new UnsupportedOperationException("this member is only polled");
+        CompletableFuture<Reply> reply = new CompletableFuture<>();
+        proposed.add(reply);
+        return reply;
+    }
+
+    @Override
+    public long term() {
+        return term;
     }
 
     @Override
     public CompletableFuture<ClientSession<Request, Reply>> openSession() {
-        throw new UnsupportedOperationException("this member is only polled");
+        throw new UnsupportedOperationException("this member has no sessions");
     }
 
     @Override
     public CompletableFuture<Reply> ask(Request.Question question, Duration timeout) {
-        throw new UnsupportedOperationException("this member is only polled");
+        throw new UnsupportedOperationException("this member serves no reads");
     }
 
     @Override
