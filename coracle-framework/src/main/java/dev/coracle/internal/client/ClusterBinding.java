@@ -128,7 +128,8 @@ public final class ClusterBinding {
     /** Asks an address for the members; fails unless a member of a cluster that this client accepts replies. */
     CompletableFuture<MembersReply> ask(String address) {
         CompletableFuture<MembersReply> reply = pending.get(address);
-        if (reply == null) {
+        // A call that has ended is still here only if there was no memory for the step that removes it.
+        if (reply == null || reply.isDone()) {
             reply = (id == 0 ? bind(address) : askBound(address))
                     .whenCompleteAsync((value, error) -> pending.remove(address), worker::execute);
             pending.put(address, reply);

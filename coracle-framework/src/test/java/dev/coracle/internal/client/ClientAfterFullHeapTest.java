@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 class ClientAfterFullHeapTest {
     /** Covers what a new client hands to its worker for its first request, and the first ticks after that. */
-    private static final int STEPS = 12;
+    private static final int STEPS = 16;
 
     /** Threads whose workers refuse one task for want of memory. */
     private record FailingThreads(AtomicInteger tasksLeft, CompletableFuture<Boolean> failed) implements World.Threads {
