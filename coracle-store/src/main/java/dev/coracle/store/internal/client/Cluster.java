@@ -9,6 +9,7 @@ import dev.coracle.store.internal.model.Request;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The way to the store's state machine: through this process's own member, or through a client. */
@@ -24,6 +25,11 @@ public interface Cluster extends AutoCloseable {
 
     /** Proposes a command outside of any session. */
     CompletableFuture<Reply> propose(Request.Command command, Duration timeout);
+
+    /** Makes one try of a request, or fails with {@link #STARTING} while this process has too many writes under way. */
+    default CompletableFuture<Reply> pace(Request request, Supplier<CompletableFuture<Reply>> send) {
+        return send.get();
+    }
 
     CompletableFuture<ClientSession<Request, Reply>> openSession();
 

@@ -119,9 +119,10 @@ public final class Requests {
         } catch (StoreException refusal) {
             return CompletableFuture.failedFuture(refusal);
         }
+        Sender paced = timeLeft -> cluster.pace(request, () -> sender.send(timeLeft));
         return request instanceof Request.Renew
                 ? begin(sender, limit)
-                : quota.within(sizeBytes, () -> begin(sender, limit));
+                : quota.within(sizeBytes, () -> begin(paced, limit));
     }
 
     private CompletableFuture<Reply> begin(Sender sender, Duration limit) {

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /** A running member of a store. While it leads, it binds the state to its cluster and ages the leases. */
 public final class StoreMember implements Cluster {
@@ -28,6 +29,7 @@ public final class StoreMember implements Cluster {
     private final World.Worker ticker;
     private final Questions questions;
     private final HeapKeeper heaps;
+    private final OwnWrites ownWrites;
 
     // Confined to the ticker.
     private boolean leads;
@@ -44,6 +46,7 @@ public final class StoreMember implements Cluster {
                 machine.waiters(), machine.leases(), machine.feed().queues(), world.threads(), world.clock());
         heaps = new HeapKeeper(
                 raft, machine, world.threads().heap(), world.clock().nanoTime());
+        ownWrites = new OwnWrites(machine.gate());
         machine.open(raft.clusterId(), questions);
         ticker.execute(this::tick);
         ticker.repeat(this::tick, TICK_NANOS);
@@ -86,6 +89,11 @@ public final class StoreMember implements Cluster {
     @Override
     public CompletableFuture<Reply> propose(Request.Command command, Duration timeout) {
         return raft.propose(command, timeout);
+    }
+
+    @Override
+    public CompletableFuture<Reply> pace(Request request, Supplier<CompletableFuture<Reply>> send) {
+        return ownWrites.pace(request, machine.state(), send);
     }
 
     @Override
