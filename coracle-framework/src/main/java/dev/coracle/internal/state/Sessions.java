@@ -3,8 +3,9 @@ package dev.coracle.internal.state;
 import dev.coracle.SessionId;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.node.Failure;
+import java.io.DataOutputStream;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -118,22 +119,28 @@ public final class Sessions {
             return sessions.isEmpty();
         }
 
-        byte[] encode() {
-            ByteWriter out = new ByteWriter().int8(VERSION).int32(sessions.size());
+        /** Writes the encoding piece by piece: a small heap has no room for a copy of all results. */
+        void write(DataOutputStream out) throws IOException {
+            out.writeByte(VERSION);
+            out.writeInt(sessions.size());
             for (Session session : sessions) {
-                out.int64(session.id.index())
-                        .int64(session.id.nonce())
-                        .int64(session.lowest)
-                        .int32(session.answers.size());
-                session.answers.forEach((sequence, answer) -> {
-                    out.int64(sequence).int64(answer.index).int32(answer.checksum);
-                    out.int32(answer.size).bool(answer.result != null);
+                out.writeLong(session.id.index());
+                out.writeLong(session.id.nonce());
+                out.writeLong(session.lowest);
+                out.writeInt(session.answers.size());
+                for (Map.Entry<Long, Answer> numbered : session.answers.entrySet()) {
+                    Answer answer = numbered.getValue();
+                    out.writeLong(numbered.getKey());
+                    out.writeLong(answer.index);
+                    out.writeInt(answer.checksum);
+                    out.writeInt(answer.size);
+                    out.writeBoolean(answer.result != null);
                     if (answer.result != null) {
-                        out.bytes(answer.result);
+                        out.writeInt(answer.result.length);
+                        out.write(answer.result);
                     }
-                });
+                }
             }
-            return out.toByteArray();
         }
     }
 
@@ -339,7 +346,7 @@ public final class Sessions {
         return new Pinned(List.of());
     }
 
-    /** The inverse of {@link Pinned#encode}. */
+    /** The inverse of {@link Pinned#write}. */
     static Pinned decode(byte[] encoded) throws MalformedException {
         ByteReader in = new ByteReader(encoded);
         int version = in.int8("version");

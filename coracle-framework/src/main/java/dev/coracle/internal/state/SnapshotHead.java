@@ -5,6 +5,7 @@ import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.raft.ConfState;
+import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.EOFException;
@@ -64,7 +65,7 @@ public record SnapshotHead(
     }
 
     public void write(OutputStream out) throws IOException {
-        DataOutputStream data = new DataOutputStream(out);
+        DataOutputStream data = new DataOutputStream(new BufferedOutputStream(out));
         data.writeLong(MAGIC);
         data.writeInt(version());
         writeSection(table.encode(), data);
@@ -72,7 +73,10 @@ public record SnapshotHead(
             data.flush();
             return;
         }
-        writeSection(sessions.encode(), data);
+        DataOutputStream counter = new DataOutputStream(OutputStream.nullOutputStream());
+        sessions.write(counter);
+        data.writeInt(counter.size());
+        sessions.write(data);
         ByteWriter chain = new ByteWriter();
         if (hash != null) {
             hash.write(chain);

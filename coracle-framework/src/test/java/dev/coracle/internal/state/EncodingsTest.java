@@ -75,7 +75,7 @@ class EncodingsTest {
         ByteArrayInputStream in = new ByteArrayInputStream(out.toByteArray());
         SnapshotHead read = SnapshotHead.read(in);
         assertThat(read.table()).isEqualTo(table());
-        assertThat(read.sessions().encode()).isEqualTo(sessions.pin().encode());
+        assertThat(SessionsTest.encode(read.sessions())).isEqualTo(SessionsTest.encode(sessions.pin()));
         assertThat(read.hash()).isEqualTo(hash);
         assertThat(in.read()).isEqualTo(42);
         assertThat(in.read()).isEqualTo(-1);
@@ -98,7 +98,7 @@ class EncodingsTest {
         ByteArrayInputStream in = new ByteArrayInputStream(out.toByteArray());
         SnapshotHead read = SnapshotHead.read(in);
         assertThat(read.table()).isEqualTo(table());
-        assertThat(read.sessions().encode()).isEqualTo(Sessions.none().encode());
+        assertThat(SessionsTest.encode(read.sessions())).isEqualTo(SessionsTest.encode(Sessions.none()));
         assertThat(read.hash()).isNull();
         assertThat(in.read()).isEqualTo(42);
     }

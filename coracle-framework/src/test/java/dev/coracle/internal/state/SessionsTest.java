@@ -6,6 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.coracle.SessionId;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.node.Failure;
+import java.io.ByteArrayOutputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -36,6 +40,16 @@ class SessionsTest {
         return (Sessions.Outcome.Refused) outcome;
     }
 
+    static byte[] encode(Sessions.Pinned pinned) {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        try {
+            pinned.write(new DataOutputStream(out));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return out.toByteArray();
+    }
+
     @Test
     void aCommandIsAppliedOnceAndItsResultIsRemembered() {
         SessionId session = sessions.open(5, 77);
@@ -54,7 +68,7 @@ class SessionsTest {
         SessionId session = sessions.open(5, 77);
         sessions.appliedWithUnknownSize(command(session, 1, 1, 1), 6);
         byte[] fixture = Files.readAllBytes(Path.of("src/test/resources/sessions-unknown-size"));
-        assertThat(sessions.pin().encode()).isEqualTo(fixture);
+        assertThat(encode(sessions.pin())).isEqualTo(fixture);
         sessions.restore(Sessions.decode(fixture));
         assertThat(refusal(command(session, 1, 1, 1)).kind()).isEqualTo(Failure.Kind.RESULT_GONE);
     }
@@ -178,9 +192,9 @@ class SessionsTest {
 
         Sessions restored = new Sessions();
         restored.open(99, 99);
-        restored.restore(Sessions.decode(pinned.encode()));
+        restored.restore(Sessions.decode(encode(pinned)));
         assertThat(restored.size()).isEqualTo(2);
-        assertThat(restored.pin().encode()).isEqualTo(pinned.encode());
+        assertThat(encode(restored.pin())).isEqualTo(encode(pinned));
         for (int i = 1; i < Sessions.MAX_SESSIONS; i++) {
             restored.open(10 + i, 77);
         }
@@ -200,14 +214,14 @@ class SessionsTest {
             SessionId opened = sessions.open(10L * i, i);
             apply(command(opened, 1, 1, i), 10L * i + 1, RESULT);
             if (i == 4_500) {
-                other.restore(Sessions.decode(sessions.pin().encode()));
+                other.restore(Sessions.decode(encode(sessions.pin())));
             } else if (i > 4_500) {
                 other.open(10L * i, i);
                 assertThat(other.find(command(opened, 1, 1, i))).isNull();
                 other.applied(command(opened, 1, 1, i), 10L * i + 1, RESULT);
             }
         }
-        assertThat(other.pin().encode()).isEqualTo(sessions.pin().encode());
+        assertThat(encode(other.pin())).isEqualTo(encode(sessions.pin()));
         assertThat(other.bytes()).isEqualTo(sessions.bytes());
     }
 
@@ -215,7 +229,7 @@ class SessionsTest {
     void everyTruncationIsNoticed() {
         SessionId session = sessions.open(1, 77);
         apply(command(session, 1, 1, 1), 3, RESULT);
-        byte[] bytes = sessions.pin().encode();
+        byte[] bytes = encode(sessions.pin());
         for (int length = 0; length < bytes.length; length++) {
             byte[] cut = Arrays.copyOf(bytes, length);
             assertThatThrownBy(() -> Sessions.decode(cut)).isInstanceOf(MalformedException.class);
