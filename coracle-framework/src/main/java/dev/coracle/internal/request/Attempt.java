@@ -25,6 +25,9 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
     /** A forwarded request gets 1/20 less time, so that the leader's reply arrives before the caller's deadline. */
     private static final int MARGIN_DIVISOR = 20;
 
+    /** How often a command that may have been applied is sent again after the leader's check has refused it: about 2 s. */
+    private static final int MAX_REFUSALS = 10;
+
     private final Route route;
     private final long number;
     private final LeaderTask<T> task;
@@ -37,6 +40,7 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
     private long tryTimeoutNanos;
 
     private long tryDeadlineNanos;
+    private int refusals;
     private @Nullable Failure lastFailure;
 
     /** The last failure with an unknown outcome. Once it is set, only the log can prove the task had no effect. */
@@ -194,7 +198,9 @@ public final class Attempt<T extends @Nullable Object> implements SessionReply<T
             case UNKNOWN, TIMED_OUT -> task.isIdempotent() && !route.hasStopped();
             // Retry to resolve an earlier unknown outcome, or if this try merely ran out of time.
             case OVERLOADED, NO_SPACE -> lastUnknown != null || (task.hasTryTimeout() && hasTryEnded());
-            case TOO_LARGE, REFUSED_CONFIG, REFUSED_TRANSFER, SNAPSHOT_FAILED, COMMAND_REFUSED -> false;
+            // A leader may refuse only for a moment, and the log alone can resolve an earlier unknown outcome.
+            case COMMAND_REFUSED -> lastUnknown != null && !task.isReadOnly() && ++refusals <= MAX_REFUSALS;
+            case TOO_LARGE, REFUSED_CONFIG, REFUSED_TRANSFER, SNAPSHOT_FAILED -> false;
             case SESSION_EXPIRED, SESSION_IN_DOUBT, RESULT_GONE -> false;
         };
     }

@@ -158,6 +158,16 @@ class AttemptTest {
     }
 
     @Test
+    void aPassingRefusalDoesNotEndACommandThatMayHaveBeenApplied() {
+        byte[] refusal = TaskCodec.failure(failure(Failure.Kind.COMMAND_REFUSED));
+        script.answer(TaskCodec.failure(failure(Failure.Kind.TIMED_OUT)), refusal, refusal, RESULT);
+        assertThat(opened().propose("x")).isCompletedWithValue(7L);
+
+        script.answer(refusal, RESULT);
+        assertThat(certainty(opened().propose("x"))).isEqualTo(NOT_DONE);
+    }
+
+    @Test
     void triesGrowLongerOnlyAtOneLeader() {
         byte[] first = TaskCodec.failure(new Failure(Failure.Kind.TIMED_OUT, 1, "silent"));
         byte[] second = TaskCodec.failure(new Failure(Failure.Kind.TIMED_OUT, 2, "silent"));
