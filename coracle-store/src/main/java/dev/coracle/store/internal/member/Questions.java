@@ -10,6 +10,7 @@ import dev.coracle.store.Span;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.internal.client.PollKind;
 import dev.coracle.store.internal.model.Events;
+import dev.coracle.store.internal.model.History;
 import dev.coracle.store.internal.model.LeaseState;
 import dev.coracle.store.internal.model.Reader;
 import dev.coracle.store.internal.model.Reply;
@@ -120,7 +121,7 @@ public final class Questions {
             // The watch holds the events of a revision back until it knows that it has them all.
             boolean endsRevision = cursor.skip() > 0 && next.revision() > cursor.revision();
             // Progress is reported before a wait, which may be refused.
-            boolean hasComeFar = next.revision() - from.revision() > FAR_REVISIONS;
+            boolean hasComeFar = next.revision() - from.revision() > farRevisions(state.history());
             if (!changes.events().isEmpty() || next.revision() <= state.revision() || endsRevision || hasComeFar) {
                 answer.complete(changes);
                 return;
@@ -137,6 +138,13 @@ public final class Questions {
             }
             cursor = next;
         }
+    }
+
+    /** How far a cursor may lag before it is moved. Once the history is being compacted, it must stay well within that. */
+    private static long farRevisions(History history) {
+        return history.compacted() == 0
+                ? FAR_REVISIONS
+                : Math.min(FAR_REVISIONS, (history.newest() - history.oldest()) / 4);
     }
 
     /** Ends the waits and the answers whose time is up. */

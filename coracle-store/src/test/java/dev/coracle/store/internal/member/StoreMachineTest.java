@@ -66,6 +66,17 @@ class StoreMachineTest extends DrivenMachine {
     }
 
     @Test
+    void aCursorThatMayNotGetToWaitKeepsUpWithAShortHistory() {
+        for (int i = 0; i < 20; i++) {
+            write(Op.put("outside", ""));
+        }
+        apply(new Request.Compact(2));
+
+        assertThat(changes(Span.of("inside"), 10)).isCompletedWithValue(nothingBefore(22));
+        assertThat(changes(Span.of("inside"), 20)).isNotDone();
+    }
+
+    @Test
     void theEndOfARevisionThatWasSplitIsReportedAtOnce() {
         write(Op.all(Op.put("inside", ""), Op.put("outside", "")));
 
