@@ -37,7 +37,7 @@ class ParserFuzzTest extends Served {
                 new Sample("etcdserverpb.Lease/LeaseTimeToLive", Parsers::inspect, Fields.of(1, 7, 2, true)),
                 new Sample("v3electionpb.Election/Proclaim", Parsers::proclamation, leader),
                 new Sample("v3lockpb.Lock/Unlock", Parsers.bytes("UnlockRequest", "key"), Fields.of(1, "l/7")),
-                new Sample(RawClient.LOCK, Parsers::candidacy, Fields.of(1, "l", 2, 7, 3, "value")),
+                new Sample(RawClient.LOCK, Parsers::queueRequest, Fields.of(1, "l", 2, 7, 3, "value")),
                 new Sample(RawClient.WATCH, Parsers::watch, Fields.of(1, create)),
                 new Sample(RawClient.WATCH, Parsers::watch, Fields.of(2, Fields.of(1, 3))));
     }

@@ -49,7 +49,9 @@ final class Handovers {
     /** For half of the time each pair has a lock of its own, which gives the compilers more requests to learn from. */
     void warmUp(Duration time) throws InterruptedException, ExecutionException {
         Duration half = time.dividedBy(2);
-        repeat(half, number -> contenders.get(number).acquire("pair-" + number / 2).close());
+        repeat(
+                half,
+                number -> contenders.get(number).acquire("pair-" + number / 2).close());
         perSecond(half);
     }
 

@@ -121,7 +121,8 @@ record RaftProperties(
      * @param repeatLostQueries Whether a query goes to the next leader if the first one dies without a reply. Default true; turn
      *     it off if a query can end a member's process.
      */
-    record Client(@Nullable List<String> addresses, @Nullable Boolean repeatLostQueries) {
+    record Client(
+            @Nullable List<String> addresses, @Nullable Boolean repeatLostQueries) {
         static final String ADDRESSES = "client.addresses";
     }
 

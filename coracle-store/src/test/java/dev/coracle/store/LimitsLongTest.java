@@ -87,8 +87,8 @@ class LimitsLongTest {
     }
 
     private static Throwable failureOf(CompletableFuture<?> request) {
-        return request.handle((result, failure) ->
-                        failure instanceof CompletionException ? failure.getCause() : failure)
+        return request.handle(
+                        (result, failure) -> failure instanceof CompletionException ? failure.getCause() : failure)
                 .join();
     }
 
@@ -233,8 +233,9 @@ class LimitsLongTest {
 
     private static CompletableFuture<Reply> awaitTurn(Polls polls, Request.AwaitTurn question) {
         return polls.poll(question)
-                .thenCompose(turn ->
-                        turn == Reply.Turn.WAITING ? awaitTurn(polls, question) : CompletableFuture.completedFuture(turn));
+                .thenCompose(turn -> turn == Reply.Turn.WAITING
+                        ? awaitTurn(polls, question)
+                        : CompletableFuture.completedFuture(turn));
     }
 
     @Test
@@ -256,7 +257,8 @@ class LimitsLongTest {
     @Test
     void readsBeyondTheQueueAreRefusedAsOverloaded() throws Exception {
         runAll(20_000, i -> Op.put("key/" + i, ""));
-        Op.Get slow = Op.get(Span.prefix("key/")).sortedBy(Op.Get.Sort.VERSION, false).withLimit(1);
+        Op.Get slow =
+                Op.get(Span.prefix("key/")).sortedBy(Op.Get.Sort.VERSION, false).withLimit(1);
         CompletableFuture<Throwable> first = new CompletableFuture<>();
         List<Store> readers = List.of(connect(), connect(), connect(), connect(), connect());
         for (Store reader : readers) {

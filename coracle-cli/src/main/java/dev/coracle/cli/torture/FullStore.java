@@ -46,7 +46,8 @@ final class FullStore {
 
     Check run() throws IOException, ShellException, InterruptedException {
         List<String> violations = new ArrayList<>();
-        long lease = StoreClients.patiently(() -> store.keys().grant(TTL).join()).id();
+        long lease =
+                StoreClients.patiently(() -> store.keys().grant(TTL).join()).id();
         if (!processes.await(PATIENCE, () -> !grows())) {
             violations.add("growth was never refused");
         }
@@ -71,8 +72,9 @@ final class FullStore {
 
     /** Sends some writes at once. Returns false if the store has refused one as full. */
     private boolean grows() {
-        List<CompletableFuture<?>> writes =
-                Stream.<CompletableFuture<?>>generate(this::write).limit(WRITES_AT_ONCE).toList();
+        List<CompletableFuture<?>> writes = Stream.<CompletableFuture<?>>generate(this::write)
+                .limit(WRITES_AT_ONCE)
+                .toList();
         return writes.stream().filter(FullStore::isRefusedAsFull).count() == 0;
     }
 

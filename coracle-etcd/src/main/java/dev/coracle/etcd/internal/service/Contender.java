@@ -55,7 +55,7 @@ final class Contender {
     private final Winners winners;
     private final QueueWrites writes;
     private final Call call;
-    private final Parsers.Candidacy candidacy;
+    private final Parsers.QueueRequest request;
     private final boolean setsValue;
     private final Span queue;
     private final CompletableFuture<Won> won = new CompletableFuture<>();
@@ -63,26 +63,26 @@ final class Contender {
     /** What ends the waits for the call's own key and for the one before it. Confined to the call's event loop. */
     private final List<Runnable> waits = new ArrayList<>(2);
 
-    /** With {@code setsValue}, a key that exists already gets the candidacy's value. */
+    /** With {@code setsValue}, a key that exists already gets the request's value. */
     Contender(
             Backend backend,
             Winners winners,
             QueueWrites writes,
             Call call,
-            Parsers.Candidacy candidacy,
+            Parsers.QueueRequest request,
             boolean setsValue) {
         this.backend = backend;
         this.winners = winners;
         this.writes = writes;
         this.call = call;
-        this.candidacy = candidacy;
+        this.request = request;
         this.setsValue = setsValue;
-        queue = Queues.of(candidacy.name());
+        queue = Queues.of(request.name());
     }
 
     CompletableFuture<Won> run() {
         CompletableFuture<Enqueued> enqueued = writes.run(
-                candidacy.name(),
+                request.name(),
                 () -> call.isOpen() ? lease().thenCompose(this::enqueue) : CompletableFuture.failedFuture(canceled()));
         call.whenEnded(() -> {
             endWaits();
@@ -109,8 +109,8 @@ final class Contender {
     }
 
     private CompletableFuture<Long> lease() {
-        return candidacy.lease() != 0
-                ? CompletableFuture.completedFuture(candidacy.lease())
+        return request.lease() != 0
+                ? CompletableFuture.completedFuture(request.lease())
                 : backend.once(new Request.Grant(0, DEFAULT_TTL_MILLIS))
                         .thenApply(reply -> ((Reply.OfLease) reply).lease().id());
     }
@@ -119,7 +119,7 @@ final class Contender {
         // Go prints a negative id with its sign.
         ByteString key = queue.key().concat(ByteString.copyFromUtf8(Long.toString(lease, 16)));
         Span own = Span.of(key);
-        Op.Put put = Op.put(key, candidacy.value()).withLease(lease);
+        Op.Put put = Op.put(key, request.value()).withLease(lease);
         Op.Get get = Op.get(own).withContent(Op.Get.Content.KEYS);
         return backend.runOnce(Op.when(Compare.absent(own)).then(put).otherwise(get, takeOver(put)))
                 .thenApply(result -> {
@@ -127,7 +127,7 @@ final class Contender {
                             ? found.entries().get(0).createRevision()
                             : result.revision();
                     return new Enqueued(
-                            new Parsers.LeaderKey(candidacy.name(), key, created, lease),
+                            new Parsers.LeaderKey(request.name(), key, created, lease),
                             result.revision(),
                             result.succeeded());
                 });
@@ -231,7 +231,7 @@ final class Contender {
     /** Repeats a removal until it is confirmed: calls are mostly given up while the cluster cannot write. */
     private void withdraw(Enqueued own) {
         CompletableFuture<Reply> removed =
-                writes.run(candidacy.name(), () -> backend.once(new Request.Write(removal(own))));
+                writes.run(request.name(), () -> backend.once(new Request.Write(removal(own))));
         Requests requests = backend.requests();
         requests.scheduler()
                 .whenDone(

@@ -29,14 +29,14 @@ public final class ElectionService {
     }
 
     public void addTo(Methods methods) {
-        methods.unary(NAME + "Campaign", Parsers::candidacy, this::campaign);
+        methods.unary(NAME + "Campaign", Parsers::queueRequest, this::campaign);
         methods.unary(NAME + "Proclaim", Parsers::proclamation, this::proclaim);
         methods.unary(NAME + "Resign", Parsers::proclamation, this::resign);
         methods.unary(NAME + "Leader", ELECTION_NAME, this::leader);
         methods.stream(NAME + "Observe", call -> new ObserveStream(backend, call));
     }
 
-    private CompletableFuture<Response> campaign(Parsers.Candidacy request, Call call) {
+    private CompletableFuture<Response> campaign(Parsers.QueueRequest request, Call call) {
         return new Contender(backend, winners, writes, call, request, true)
                 .run()
                 .thenApply(won -> backend.header(won.revision()).with(Responses.elected(won.place())));

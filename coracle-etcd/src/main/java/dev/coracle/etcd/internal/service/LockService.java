@@ -25,11 +25,11 @@ public final class LockService {
     }
 
     public void addTo(Methods methods) {
-        methods.unary(NAME + "Lock", Parsers::candidacy, this::lock);
+        methods.unary(NAME + "Lock", Parsers::queueRequest, this::lock);
         methods.unary(NAME + "Unlock", Parsers.bytes("UnlockRequest", "key"), this::unlock);
     }
 
-    private CompletableFuture<Response> lock(Parsers.Candidacy request, Call call) {
+    private CompletableFuture<Response> lock(Parsers.QueueRequest request, Call call) {
         return new Contender(backend, winners, writes, call, request, false)
                 .run()
                 .thenApply(won -> backend.header(won.revision())

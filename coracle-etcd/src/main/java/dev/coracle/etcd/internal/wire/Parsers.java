@@ -12,7 +12,7 @@ public final class Parsers {
     public record Grant(long id, long ttlSeconds) {}
 
     /** A {@code LockRequest} or a {@code CampaignRequest}. */
-    public record Candidacy(ByteString name, long lease, ByteString value) {}
+    public record QueueRequest(ByteString name, long lease, ByteString value) {}
 
     /** A {@code LeaderKey}, which proves a place in an election. */
     public record LeaderKey(ByteString name, ByteString key, long createRevision, long lease) {}
@@ -74,9 +74,9 @@ public final class Parsers {
         return new Request.Inspect(values.number(1), values.flag(2));
     }
 
-    public static Candidacy candidacy(byte[] bytes) throws CodecException {
+    public static QueueRequest queueRequest(byte[] bytes) throws CodecException {
         Schema.Values values = CANDIDACY.decode(bytes);
-        return new Candidacy(values.bytes(1), values.number(2), values.bytes(3));
+        return new QueueRequest(values.bytes(1), values.number(2), values.bytes(3));
     }
 
     public static Proclamation proclamation(byte[] bytes) throws CodecException {

@@ -106,7 +106,10 @@ final class Claim {
                     if (failure == null || !lease.isValid()) {
                         finish();
                     } else if (!requests.maybeRetry(failure, this::delete)) {
-                        lease.abandon("another key on its lease could not be deleted");
+                        lease.abandon(
+                                requests.hasStopped()
+                                        ? "the store has stopped"
+                                        : "another key on its lease could not be deleted");
                         finish();
                     }
                 },
