@@ -178,20 +178,28 @@ final class Acquisition {
         CompletableFuture<Boolean> oldest = localQueues.join(queue, createRevision);
         if (claim.lost.isDone()) {
             leave.run();
-        } else if (oldest.isDone()) {
-            awaitTurn(claim, createRevision);
         } else {
-            // On a stack of its own, since a whole queue may end at once, each waiter waking the next.
-            scheduler.whenDone(oldest, (first, failure) -> later(() -> awaitTurn(claim, createRevision)), onError);
+            scheduler.whenDone(oldest, (first, failure) -> awaitTurn(claim, createRevision), onError);
         }
     }
 
     private void awaitTurn(Claim claim, long createRevision) {
-        if (!isCurrent(claim)) {
+        // The loss of the lease is reported to each of its claims, which then begins again.
+        if (!isCurrent(claim) || !claim.lease.isValid()) {
             return;
         }
+        CompletableFuture<Reply> poll = requests.polls().poll(new Request.AwaitTurn(queue, claim.key, createRevision));
+        if (poll.isDone()) {
+            // On a stack of its own, since a whole queue may end at once, each waiter waking the next.
+            later(() -> takeTurn(claim, createRevision, poll));
+        } else {
+            takeTurn(claim, createRevision, poll);
+        }
+    }
+
+    private void takeTurn(Claim claim, long createRevision, CompletableFuture<Reply> poll) {
         scheduler.whenDone(
-                requests.polls().poll(new Request.AwaitTurn(queue, claim.key, createRevision)),
+                poll,
                 (turn, failure) -> {
                     if (failure != null) {
                         retryOrFail(failure, () -> awaitTurn(claim, createRevision));
