@@ -10,7 +10,10 @@ public enum Fault {
     POWER_OF_ALL,
     /** A process is killed, as by a signal. Its host keeps running, so unsynced writes survive. */
     KILL,
-    /** A process is killed several times, each time soon after its start. Then it receives old messages again. */
+    /**
+     * A member's process is killed and restarted several times in quick succession. After the last restart, messages
+     * that were sent to the member earlier are delivered again.
+     */
     CRASH_LOOP,
     /** A member is closed in an orderly way, by {@code Raft.close}. */
     CLOSE,
@@ -23,8 +26,8 @@ public enum Fault {
     /** A host receives no messages from the other hosts, but they still receive its messages. */
     DEAF,
     /**
-     * The leader still gets client requests, but no messages from other members. This lasts until the other members are
-     * so far ahead that the old leader needs a snapshot to catch up.
+     * The leader still gets client requests, but no messages from other members. The other members elect a new leader
+     * and keep committing, until the old leader needs a snapshot to catch up.
      */
     LEAVE_BEHIND,
     /** The network splits into two groups of hosts that cannot reach each other. */
@@ -45,7 +48,7 @@ public enum Fault {
     SLOW_NETWORK,
     /** For a while, network frames are lost, duplicated, replayed or damaged. */
     BAD_NETWORK,
-    /** A host receives recent messages a second time, including those from before its restart. */
+    /** Messages that were recently sent to a host are delivered again, even if the host has restarted since. */
     REPLAY,
     /** A host's clock runs too fast or too slow, or jumps ahead. */
     CLOCK,
@@ -55,13 +58,16 @@ public enum Fault {
     HANGING_DISK,
     /** A host's disk is full for a while. */
     FULL_DISK,
-    /** A sync fails, and the operating system discards the data that it should have written. */
+    /** An fsync fails on a host, and the operating system discards the data that was waiting to be synced. */
     SYNC_ERROR,
     /** A write to a disk fails, possibly after some of its bytes were written. */
     WRITE_ERROR,
-    /** A bit flips in a cleanly closed log, or in a segment of the log other than the last. */
+    /**
+     * A bit flips in a member's log on disk. The last segment file is damaged only if the log was closed cleanly,
+     * because the damage could otherwise be mistaken for a torn write.
+     */
     ROTTEN_LOG,
-    /** A bit flips in the unused space after the end of a log. */
+    /** A bit flips in a member's log file, in the unused space after the last record. */
     ROTTEN_TAIL,
     /** A bit flips in a member's newest snapshot. */
     ROTTEN_SNAPSHOT,
@@ -83,9 +89,9 @@ public enum Fault {
     JOIN,
     /** A new member starts to join, and its process is killed soon afterwards. */
     JOINER_GIVES_UP,
-    /** A member asks to leave the cluster, whatever state the other members are in. */
+    /** A member asks to leave the cluster, even if other members are down or unreachable. */
     LEAVE,
-    /** A member or an operator asks to remove a member, whatever state the other members are in. */
+    /** A member or an operator requests the removal of a member, even if other members are down or unreachable. */
     REMOVE,
     /** The leader is removed from the cluster. */
     REMOVE_LEADER,
@@ -94,8 +100,8 @@ public enum Fault {
     /** A learner becomes a voter. */
     PROMOTE,
     /**
-     * Two voters are demoted at once, which puts the cluster into joint consensus. It stays there for a while, possibly
-     * across a change of leader.
+     * Two voters are demoted in one membership change, which puts the cluster into joint consensus. The cluster stays
+     * in joint consensus for a while, possibly across a change of leader.
      */
     JOINT,
     /** Leadership is handed to another member. */
@@ -118,46 +124,56 @@ public enum Fault {
     /** The state machine of one member hangs for a while. */
     HANGING_MACHINE,
     /**
-     * A member moves to a new address, and a second cluster with the same name starts at the old address. The second
-     * cluster may run a different program.
+     * A member moves to a new address. A second cluster, with the same name as the cluster under test, then starts at
+     * the member's old address. The second cluster may run a different kind of state machine.
      */
     SECOND_CLUSTER,
     /**
-     * The member that created the cluster loses its disk. A supervisor keeps restarting it with settings that create a
-     * new cluster.
+     * The member that created the cluster loses its disk. A supervisor keeps restarting that member with its original
+     * settings, which tell a member with an empty disk to create a new cluster.
      */
     EMPTY_FOUNDER,
-    /** An operator promotes a learner that cannot store entries. */
+    /** An operator asks to promote a learner that is down, is isolated or has a hanging disk. */
     WRONG_PROMOTION,
-    /** While a minority of the voters cannot store entries, an operator removes or demotes a healthy voter. */
+    /**
+     * An operator asks to remove or demote a healthy voter while a minority of the voters is broken. Each broken voter
+     * is down, is isolated or has a hanging disk.
+     */
     WRONG_REMOVAL,
     /** A member misses some membership changes, and then loses power while it appends the entries that it missed. */
     TORN_APPEND,
     /** A member is told to start an election. */
     CAMPAIGN,
-    /** A command throws in the state machine of every member, and the operator restarts the members to skip it. */
+    /**
+     * Applying one command throws an exception on every member. An operator then restarts the members with a setting
+     * that makes them skip that command.
+     */
     THROWING_COMMAND,
     /**
-     * Members are upgraded one by one while clients send commands that need the new version. Then one member is rolled
-     * back, or a member with the old version joins.
+     * Members are upgraded one by one to a new application version, while clients send commands that need that version.
+     * Then one member is rolled back, or a member with the old version joins.
      */
     MIXED_VERSIONS,
-    /** A firewall resets the connections of some or all hosts to a running leader, and refuses new connections. */
+    /**
+     * The leader keeps running, but a firewall makes it look dead to some or all other hosts. The firewall resets their
+     * connections to the leader, and refuses new ones.
+     */
     REFUSALS,
     /**
-     * A state machine throws during its next few attempts to write a checkpoint (a snapshot made of files), sometimes
-     * halfway through. This fault and all that are declared after it need {@link Simulation#ofRegistersOnDisk}.
+     * A state machine's next few attempts to write a checkpoint (a snapshot made of files) throw an exception,
+     * sometimes halfway through. This fault and all later constants of this enum are injected only by
+     * {@link Simulation#ofRegistersOnDisk}.
      */
     FAILED_CHECKPOINT,
-    /** A host loses its power while it takes or receives a checkpoint. */
+    /** A host loses power while its member writes or receives a checkpoint (a snapshot made of files). */
     POWER_IN_CHECKPOINT,
-    /** A host loses power soon after it has begun to take or receive a checkpoint. */
+    /** A host loses power soon after its member has begun to write or receive a checkpoint. */
     POWER_AFTER_CHECKPOINT,
-    /** A disk becomes full while its host takes or receives a checkpoint. */
+    /** A member's disk becomes full while the member writes or receives a checkpoint (a snapshot made of files). */
     FULL_IN_CHECKPOINT,
-    /** A bit flips in a file of a checkpoint. */
+    /** A bit flips in one file of a member's checkpoint (a snapshot made of files). */
     ROTTEN_CHECKPOINT,
-    /** A file of a checkpoint disappears. */
+    /** One file of a member's checkpoint (a snapshot made of files) disappears from the disk. */
     LOST_CHECKPOINT_FILE,
     /** A member restarts, and for a while its file system does not support hard links. */
     NO_HARD_LINKS,
@@ -169,7 +185,7 @@ public enum Fault {
     /** Reading one file of the leader's checkpoint fails for a while. */
     UNREADABLE_CHECKPOINT,
     /**
-     * The leader changes while it is slowly sending a checkpoint to a follower. From then on, that follower's disk has
+     * The leader changes while a follower is slowly receiving a checkpoint. The follower's disk is also limited: it has
      * space for only two copies of the state machine's data.
      */
     NEW_LEADER_IN_TRANSFER

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * @param <S> the type of the state machine
  */
 public final class Simulation<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
-    /** How long a cluster has to recover when all faults have ended. */
+    /** The time limit for a cluster to recover, counted from the moment when all faults have ended. */
     public static final Duration CALM = Timing.RECOVERY_LIMIT;
 
     private final SeedRun.Factory worlds;
@@ -65,15 +65,16 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
                 null);
     }
 
-    /** Returns a simulation of the built-in workload, which keeps registers, counters and lists by key. */
+    /** Returns a simulation of the built-in workload: a key-value state machine with registers, counters and lists. */
     public static Simulation<?, ?, ?> ofRegisters() {
         return of(RegisterWorkload::new);
     }
 
     /**
      * Like {@link #ofRegisters}, but the registers are in a {@link dev.coracle.DiskStateMachine} on the simulated
-     * disks. Runs have fewer client actions, and also inject faults into checkpoints (snapshots made of files). A
-     * quarter of the seeds start with in-memory state machines and switch to on-disk ones in a rolling upgrade.
+     * disks. Each run has fewer client actions than with {@code ofRegisters}, and adds faults that affect checkpoints
+     * (snapshots made of files). A quarter of the seeds start with in-memory state machines and switch to on-disk ones
+     * in a rolling upgrade.
      */
     public static Simulation<?, ?, ?> ofRegistersOnDisk() {
         // Pad the commands to make the log large, so that checkpoints get sent. A leader sends a follower a checkpoint
@@ -98,16 +99,18 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
     }
 
     /**
-     * Returns a simulation of a {@link dev.coracle.store.Store} cluster and of client processes that use its locks,
-     * elections, maps and counters. Faults are injected into the client processes too. Faults of client processes are
-     * numbered as client operations, so {@link #only} selects them through its {@code operationNumbers} argument.
+     * Returns a simulation of a {@link dev.coracle.store.Store} cluster and of client processes that use the store's
+     * locks, elections, maps and counters. Faults are injected into the client processes too. For {@link #only}, a
+     * fault in a client process counts as a client operation: select it with {@code operationNumbers}, not with
+     * {@code faultNumbers}.
      */
     public static Simulation<?, ?, ?> ofSharedStructures() {
         return new Simulation<>(StoreRun::new, EnumSet.allOf(Fault.class), 0, Plan.ALL, null);
     }
 
     /**
-     * Returns a copy of this simulation that is limited to the given faults. Each seed uses a random subset of them.
+     * Returns a copy of this simulation that injects only the given kinds of faults. Each seed uses a random subset of
+     * those kinds.
      */
     public Simulation<C, R, S> faults(Set<Fault> chosen) {
         return new Simulation<>(worlds, Set.copyOf(chosen), hosts, plan, diary);
@@ -122,9 +125,10 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
     }
 
     /**
-     * Returns a copy of this simulation that runs only some of a seed's faults and client operations. Both are numbered
-     * in the order in which they occur. Each argument is a list such as {@code 3,7-9}, or {@code all}. {@link #diary}
-     * and {@link #shrink} report these numbers.
+     * Returns a copy of this simulation that runs only some of a seed's faults and client operations, for example to
+     * replay the result of {@link #shrink}. Faults get the sequence numbers 0, 1, 2 and so on as they occur. Operations
+     * are numbered separately in the same way. Each argument is either {@code all} or a list of sequence numbers such
+     * as {@code 3,7-9}. The output of {@link #diary} also shows the sequence numbers.
      */
     public Simulation<C, R, S> only(String faultNumbers, String operationNumbers) {
         Plan chosen = new Plan(Plan.parse("faults", faultNumbers), Plan.parse("operations", operationNumbers));
@@ -132,8 +136,9 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
     }
 
     /**
-     * Returns a copy of this simulation that passes a line of text for each notable event to {@code lines}. It also
-     * lets the members write their logs, which are otherwise muted under Logback.
+     * Returns a copy of this simulation that describes its runs, for debugging. The copy passes one line of text to
+     * {@code lines} for each notable event. The copy also leaves the members' log messages on; without a diary, a
+     * simulation mutes those messages if the logging backend is Logback.
      */
     public Simulation<C, R, S> diary(Consumer<String> lines) {
         return new Simulation<>(worlds, faults, hosts, plan, lines);
@@ -162,7 +167,8 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
     }
 
     private SeedRun open(long seed, Plan chosen, @Nullable Consumer<String> lines) {
-        // A run must not depend on the iteration order of the caller's set.
+        // Copy the faults into an EnumSet, so that a run does not depend on the iteration order of the set that the
+        // user passed in.
         Set<Fault> ordered = EnumSet.noneOf(Fault.class);
         ordered.addAll(faults);
         return worlds.open(seed, new SeedRun.Options(ordered, hosts, chosen, lines));
@@ -173,11 +179,8 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
     }
 
     /**
-     * Reduces a failing seed to as few faults and operations as still break the same invariant. It removes faults
-     * first, and then operations.
-     *
-     * @param runs the maximum number of times to run the seed
-     * @throws IllegalArgumentException if the seed does not fail
+     * Makes a failing seed easier to debug. Reruns the seed with fewer and fewer faults, and then with fewer and fewer
+     * client operations. Returns the smallest run found that still breaks the same invariant as the original run.
      */
     public Shrunk shrink(long seed, int runs) {
         return quietly(() -> minimize(seed, runs));

@@ -37,20 +37,26 @@ public final class CheckResult<I, O extends @Nullable Object> {
     }
 
     /**
-     * Returns a linearization for each partition (see {@link Model#partition}) for which one was found. A stale read is
-     * listed where the state was the one that it read, which may be long before its call. An operation with an unknown
-     * outcome is listed only if the linearization needs it. A retried operation is listed once.
+     * Returns a linearization (a valid sequential order of operations) for each partition of the history; see
+     * {@link Model#partition}. A partition is left out if no linearization was found for it.
+     *
+     * <p>A stale read is placed at a point where the state matched the read's result. That point may be long before the
+     * read was called. An operation with an unknown outcome is listed only if the linearization needs it. A retried
+     * operation is listed once.
      */
     public Map<Object, List<Operation<I, O>>> orders() {
         return orders;
     }
 
-    /** If the history is not linearizable, returns a small subset of its operations that is enough to show this. */
+    /**
+     * Returns a small subset of the history's operations that proves that the history is not linearizable. The result
+     * is empty unless the check found such a violation.
+     */
     public Optional<WrongPart<I, O>> wrongPart() {
         return Optional.ofNullable(wrongPart);
     }
 
-    /** Returns how many intermediate states of the search were examined, which measures the cost of the check. */
+    /** Returns the cost of the check: how many search states the checker examined while looking for a linearization. */
     public long configurations() {
         return configurations;
     }

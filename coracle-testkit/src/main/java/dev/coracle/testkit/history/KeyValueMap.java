@@ -4,8 +4,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The model of a map, which is checked key by key. Each key is a {@link Register} whose value is null while the key is
- * absent. A get outputs the value, a put or delete outputs null, and a compare-and-set outputs a boolean.
+ * The model of a map, for the linearizability checker. Each key is checked separately, as a {@link Register} whose
+ * value is null while the key is absent. The output of a get is the key's value. The output of a put or a delete is
+ * null. The output of a compare-and-set is true if the value was replaced, and false otherwise.
  *
  * @param <K> the type of the keys, which must implement {@code equals} and {@code hashCode} by value
  * @param <V> the type of the values
@@ -38,7 +39,8 @@ public final class KeyValueMap<K, V> implements Model<@Nullable V, KeyValueMap.I
     }
 
     /**
-     * Returns the operation that replaces a key's value if it equals {@code expected}. Null stands for an absent key.
+     * Returns the operation that sets a key to {@code value} if the key's current value equals {@code expected}. In
+     * both of these arguments, null means that the key is absent.
      */
     public static <K, V> Input<K, V> compareAndSet(K key, @Nullable V expected, @Nullable V value) {
         return new Input<>(key, Register.compareAndSet(expected, value));

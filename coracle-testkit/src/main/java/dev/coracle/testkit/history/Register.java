@@ -6,10 +6,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The model of a single value that is null at first. A read outputs the value, and a write outputs null. A
- * compare-and-set outputs whether the value was the expected one and was replaced.
+ * The model of a register, for the linearizability checker. A register holds a single value, which is null at first.
+ * The output of a read is that value, and the output of a write is null. The output of a compare-and-set is true if the
+ * value was replaced, and false otherwise.
  *
- * @param <V> the type of the value
+ * @param <V> the type of the register's value
  */
 @SuppressWarnings("NullAway") // NullAway does not track null through type arguments.
 public final class Register<V> implements Model<@Nullable V, Register.Input<V>, @Nullable Object> {
@@ -38,17 +39,17 @@ public final class Register<V> implements Model<@Nullable V, Register.Input<V>, 
         }
     }
 
-    /** Returns the operation that reads the value. */
+    /** Returns the operation that reads the register's value. */
     public static <V> Input<V> read() {
         return new Read<>();
     }
 
-    /** Returns the operation that replaces the value. */
+    /** Returns the operation that sets the register to {@code value}. */
     public static <V> Input<V> write(@Nullable V value) {
         return new Write<>(value);
     }
 
-    /** Returns the operation that replaces the value if it equals {@code expected}. */
+    /** Returns the operation that sets the register to {@code value} if the register holds {@code expected}. */
     public static <V> Input<V> compareAndSet(@Nullable V expected, @Nullable V value) {
         return new CompareAndSet<>(expected, value);
     }

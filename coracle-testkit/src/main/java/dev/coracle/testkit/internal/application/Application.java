@@ -39,13 +39,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The application that the members of a {@code Simulation} run. It wraps a workload's state machine and gives each
- * request a unique number. On a host with {@link Fault#APPLICATION_THROWS}, its queries, command validation, codecs and
- * listeners throw at random.
+ * request a unique number. While the fault {@link Fault#APPLICATION_THROWS} affects a host, the application's queries,
+ * command validation, codecs and listeners throw at random on that host.
  */
 public final class Application<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
     /**
-     * Each snapshot contains this text, followed by the log index of its last command. A checker can thus find that
-     * index in a backup without parsing the file.
+     * Lets a checker find out how recent a backup is without parsing the backup's format. Each snapshot contains this
+     * marker, followed by the log index of the last command that the snapshot includes.
      */
     private static final String MARKER = "<last command at>";
 
@@ -57,8 +57,8 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
     private final Codec<Numbered<R>> results;
 
     /**
-     * Whether to imitate an application that rejects duplicate keys. If true, the validation that precedes each
-     * proposal may refuse a retried command if an earlier attempt was already applied.
+     * Whether to imitate an application that rejects duplicate keys. A member validates each command before proposing
+     * it. If this field is true, that validation may refuse a retry of a command that was already applied.
      */
     private final boolean refusesDuplicates;
 
@@ -66,12 +66,12 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
 
     private final Map<Integer, Consumer<Host>> emptyQueries = new HashMap<>();
 
-    /** The requests, by number, for which encoding the result throws on every member. */
+    /** The ids of the requests whose results cannot be encoded: the result codec throws on every member. */
     private final BitSet unencodable = new BitSet();
-    /** The numbers of the requests for which {@code apply} throws. */
+    /** The ids of the requests that make the state machine's {@code apply} throw. */
     private final BitSet throwing = new BitSet();
 
-    /** For each host, the highest index of a command that any of its processes has applied. */
+    /** For each host, the highest log index of a command that was ever applied there. Kept across restarts. */
     private final Map<Host, Long> reached = new HashMap<>();
 
     private Consumer<Host> atQuery = host -> {};
@@ -100,8 +100,8 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Creates a member's state machine. {@code adapter} may wrap the workload's state machine; commands are then
-     * applied through that wrapper.
+     * Creates the state machine for the member on a host. {@code adapter} gets the workload's state machine, and
+     * returns either that machine or a wrapper around it. Commands are applied to whatever {@code adapter} returns.
      */
     public Machine newMachine(Host host, UnaryOperator<StateMachine<C, R>> adapter) {
         return new Machine(host, adapter);
@@ -109,8 +109,8 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
 
     /**
      * Turns a client's action into a request with a unique number. {@code asked} is the host that will get the request.
-     * If a fault makes application code throw on that host, this method may mark the request as failing. A marked
-     * request causes an exception on every member, either in {@code apply} or when the result is encoded.
+     * While a fault makes application code throw on that host, this method may also choose the request to fail. Every
+     * member then throws an exception, either while applying the request or while encoding its result.
      */
     public Numbered<C> request(Workload.Action<C, R, S> action, Host asked) {
         int number = ++requests;
@@ -130,7 +130,10 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
         return new Numbered<>(requests, null);
     }
 
-    /** Returns a query that ignores the workload's state, and instead runs {@code code} on the host that answers it. */
+    /**
+     * Returns a query that lets a test run its own code inside a member. The member that answers the query passes its
+     * host to {@code code}, and does not read the workload's state.
+     */
     public Numbered<C> emptyQuery(Consumer<Host> code) {
         emptyQueries.put(++requests, code);
         return new Numbered<>(requests, null);
@@ -155,7 +158,7 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
         return last;
     }
 
-    /** Casts a member's state machine to its actual type. */
+    /** Casts the state machine of a member to {@code Machine}, the class that all members use. */
     @SuppressWarnings("unchecked") // All members' machines come from newMachine.
     public Machine machine(StateMachine<Numbered<C>, Numbered<R>> ofMember) {
         return (Machine) ofMember;
@@ -183,8 +186,8 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
     }
 
     private Numbered<C> decode(Host host, byte[] bytes) {
-        // Inject no exception while the member applies entries. A member must stop if it cannot decode a committed
-        // command, and this fault is not meant to stop members.
+        // Decoding may throw a simulated exception, but not while the member applies entries. A member must stop if it
+        // cannot decode a committed command, and the fault APPLICATION_THROWS is not meant to stop members.
         SimProcess process = host.process();
         if (process != null && !process.isApplying()) {
             maybeThrow(host);
@@ -194,8 +197,8 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
 
     private byte[] encode(Numbered<R> result) {
         if (unencodable.get(result.number())) {
-            // All members must throw the same exception, because the failure is stored in the client's session, and
-            // sessions are replicated. So choose the exception by the request's number, not at random.
+            // Choose the exception by the request's number, not at random, so that all members throw the same one. Each
+            // member stores the failure in the client's session, and sessions must be identical on all members.
             throwSomething(result.number());
         }
         return results.encode(result);
@@ -222,7 +225,7 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
         }
     }
 
-    /** The state machine of a member, from one start of that member to its end. */
+    /** The state machine of a member. Each start of the member creates a new instance. */
     public final class Machine implements QueryableStateMachine<Numbered<C>, Numbered<R>> {
         private final S state = workload.newMachine();
         private final StateMachine<C, R> applied;
@@ -234,7 +237,7 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
             this.applied = adapter.apply(state);
         }
 
-        /** Returns the log index of the last command that this state includes. */
+        /** Returns the log index of the last command whose effect this state machine contains. */
         public long lastIndex() {
             return lastIndex;
         }

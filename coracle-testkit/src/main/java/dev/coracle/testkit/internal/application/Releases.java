@@ -15,15 +15,15 @@ import java.util.Map;
  */
 public final class Releases {
     /**
-     * One in this many client commands is made to require the newest application version, even while some members still
-     * run an older version.
+     * How often clients use a new application version early. One in every {@code EARLY_COMMANDS} client commands
+     * requires the newest version, even if some members have not been upgraded yet.
      */
     private static final int EARLY_COMMANDS = 16;
 
     /**
-     * The feature level that commands of newer application versions may require. A feature level is a version number of
-     * Coracle's own features. A cluster stores level 5 in a different format than lower levels, so this value tests
-     * that format too.
+     * The Coracle feature level that some simulated commands require. A feature level is a version number of Coracle's
+     * own features, separate from the application version. The value is 5 because a cluster stores that level in a
+     * different format than lower levels, so the simulation tests that format too.
      */
     private static final int LEVEL = 5;
 
@@ -34,20 +34,20 @@ public final class Releases {
     private int newest;
 
     /**
-     * The newest application version that is already in use: a command that needs this version has been applied.
-     * Further commands of this version must succeed whenever a majority is healthy.
+     * The highest application version that any applied command has required. The cluster already supports this version,
+     * so further commands that require it must succeed whenever a majority is healthy.
      */
     private int used;
 
     /**
-     * The first application version whose commands also require the Coracle feature level {@link #LEVEL}. Commands of
-     * later versions require that level too. This field is set before any such command is created.
+     * Commands that require this application version or a later one also require the Coracle feature level
+     * {@link #LEVEL}. This field is set before any such command is created.
      */
     private int firstWithLevel = Integer.MAX_VALUE;
 
     /**
-     * Used to check that all members see the same {@link EntryInfo#requiredLevel} when they apply the same entry. For
-     * each entry, this map holds the level that the first member saw.
+     * For each log entry, the {@link EntryInfo#requiredLevel} that was seen when the entry was first applied on any
+     * member. All other members must see the same level when they apply that entry.
      */
     private final Map<Place, Integer> requiredLevels = new HashMap<>();
 
@@ -61,8 +61,8 @@ public final class Releases {
     }
 
     /**
-     * Releases a new application version, which members run from their next start. If no applied command has needed the
-     * previous release yet, no version is added, and that release counts as the new version.
+     * Releases a new application version, which each member runs from its next start. If the latest release is still
+     * unused (no applied command has required it), this method releases that same version again.
      *
      * @param withLevel whether commands of the new version, and of later versions, also need the Coracle feature level
      *     {@link #LEVEL}
@@ -135,8 +135,9 @@ public final class Releases {
     }
 
     /**
-     * Records that a host applies a command. Checks that the host's application version and the cluster's Coracle
-     * feature level are high enough for that command.
+     * Called when the member on a host applies a command. Notes that the command's application version is now in use.
+     * Reports a violation if the member's application version or the cluster's Coracle feature level is too low for the
+     * command.
      */
     void onApplied(Host host, Numbered<?> command, EntryInfo entry) {
         int level = entry.requiredLevel();

@@ -32,9 +32,10 @@ public final class Coroutine {
     private @Nullable Throwable thrown;
 
     /**
-     * Starts the code, and returns when it first pauses or ends.
+     * Starts running {@code code} on a new thread, and returns when {@code code} first pauses or ends.
      *
-     * @param process the executor that resumes the code after another thread has interrupted it
+     * @param process the executor that resumes this coroutine after another thread has interrupted the coroutine's
+     *     thread
      */
     public Coroutine(Runnable code, Executor process) {
         Thread thread = new Thread("simulated-thread") {
@@ -43,9 +44,9 @@ public final class Coroutine {
                 runToEnd(code);
             }
 
-            // If another thread interrupts this one, only record the interrupt, and deliver it when this coroutine
-            // resumes. Interrupting a waiting thread directly would change its interrupt flag at a nondeterministic
-            // time.
+            // An interrupt from another thread is only recorded here, and is delivered when the coroutine resumes. A
+            // direct interrupt would be nondeterministic: the coroutine's thread is waiting, and its interrupt flag
+            // would change at an unpredictable time.
             @Override
             public void interrupt() {
                 if (equals(currentThread())) {
@@ -67,7 +68,7 @@ public final class Coroutine {
         try {
             code.run();
         } catch (EndedError e) {
-            // The process was killed, so the code simply ends here.
+            // Not a failure: the simulated process was killed, and EndedError has unwound this coroutine's stack.
         } catch (Throwable e) {
             thrown = e;
         } finally {
@@ -81,7 +82,7 @@ public final class Coroutine {
         return CURRENT.get();
     }
 
-    /** Lets the code run until it pauses again or ends. Called by the simulation. */
+    /** Lets this coroutine run, and blocks until it pauses again or ends. Called by the simulation. */
     public void resume() {
         if (ended) {
             return;
@@ -95,7 +96,9 @@ public final class Coroutine {
         }
     }
 
-    /** Ends the code by throwing an {@link EndedError} where it is paused. Called by the simulation. */
+    /**
+     * Ends this coroutine: its pending call of {@code pause} throws an {@link EndedError}. Called by the simulation.
+     */
     public void kill() {
         killed = true;
         resume();

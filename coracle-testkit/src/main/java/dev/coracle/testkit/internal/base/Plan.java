@@ -5,9 +5,9 @@ import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects which of a seed's faults and client operations take place. Faults are numbered from 0 in the order in which
- * they occur, and so are operations. Leaving out a fault or an operation does not change the times of the others. A
- * null set selects all numbers.
+ * Selects which of a seed's faults and client operations take place. Faults get the sequence numbers 0, 1, 2 and so on
+ * as they occur. Operations are numbered separately in the same way. Each {@code BitSet} holds the selected sequence
+ * numbers, or is null to select all. Leaving out a fault or an operation does not change when the others occur.
  */
 public record Plan(@Nullable BitSet faults, @Nullable BitSet operations) {
     /** The plan that includes all faults and all operations. */
@@ -24,9 +24,11 @@ public record Plan(@Nullable BitSet faults, @Nullable BitSet operations) {
     }
 
     /**
-     * Parses a list of numbers such as {@code 3,7-9}. The empty string gives an empty set, and {@code all} gives null.
+     * Parses a list of sequence numbers of faults or operations, such as {@code 3,7-9}. Returns an empty set for the
+     * empty string, and null for the text {@code all}.
      *
-     * @throws IllegalArgumentException if the text has another form; the message names {@code field}
+     * @param field the name of the setting that is being parsed, for the error message
+     * @throws IllegalArgumentException if {@code text} is malformed
      */
     public static @Nullable BitSet parse(String field, String text) {
         if (text.equals("all")) {

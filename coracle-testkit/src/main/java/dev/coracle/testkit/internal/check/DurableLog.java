@@ -12,18 +12,18 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member's log as it would be found after a power cut that loses all unsynced writes. This class parses the files
- * with its own code, so that it does not share a bug with the member's reader. The format is etcd's: each frame is a
- * length and a record, and each record has a type, a checksum and data.
+ * Reads a member's log as it would be found after a power cut that loses all unsynced writes. This class has its own
+ * parser, so that a bug in Coracle's log reader cannot mislead the checks. The log files use etcd's WAL format: a
+ * sequence of records, each preceded by its length. A record has a type, a checksum and data.
  */
 public final class DurableLog {
-    /** Is told about each entry that has become durable. */
+    /** Receives each log entry that has become durable. */
     public interface Listener {
         void onEntry(long index, long term, long previousTerm, long hash);
 
         /**
-         * Called if a log segment does not begin with a record of the member's term and vote. The member would forget
-         * its term and vote once the earlier segments are deleted.
+         * Reports a log segment that does not begin with a record of the member's term and vote. Every segment needs
+         * that record, or the member would forget its term and vote once the earlier segments are deleted.
          */
         default void onSegmentWithoutState(String segment) {}
     }
@@ -32,7 +32,7 @@ public final class DurableLog {
     private static final long LENGTH_MASK = (1L << 56) - 1;
     private static final int ENTRY = 2;
 
-    /** The number of records at the head of a segment: a checksum, the metadata and the hard state. */
+    /** How many records form the header of a log segment: a checksum, the metadata and Raft's hard state. */
     private static final int HEAD_RECORDS = 3;
 
     private static final int STATE = 3;
@@ -48,8 +48,8 @@ public final class DurableLog {
     private final CRC32C checksum = new CRC32C();
 
     /**
-     * The number of crashes that the disk had had when this reader was created. After a further crash this reader
-     * stops, because the end of the log may be torn until a member repairs it.
+     * The disk's crash count when this {@code DurableLog} was created. If the count rises, this object stops reading:
+     * after a crash, the log may end in a torn write until the restarted member repairs the log.
      */
     private final int crashes;
 
@@ -58,7 +58,7 @@ public final class DurableLog {
     private int offset;
     private int recordsInSegment;
 
-    /** The term of each entry, by log index. Valid only after {@link #baseIndex} and up to {@link #lastIndex}. */
+    /** The term of each entry, by log index. Valid for {@code baseIndex < index <= lastIndex}. */
     private long[] terms = new long[256];
 
     /** The log indexes of the entries that are configuration changes. */
@@ -101,8 +101,8 @@ public final class DurableLog {
     }
 
     /**
-     * Tells whether this log begins with a snapshot that conflicts with the log {@code earlier}: the two have different
-     * terms at the snapshot's index.
+     * Tells whether this log begins with a snapshot that conflicts with {@code earlier}, an older view of the log.
+     * There is a conflict if {@code earlier} has an entry at the snapshot's index, with another term than the snapshot.
      */
     boolean contradicts(DurableLog earlier) {
         return baseTerm != 0 && earlier.term(baseIndex) != 0 && earlier.term(baseIndex) != baseTerm;
@@ -129,7 +129,7 @@ public final class DurableLog {
         return index <= baseIndex || term(index) == ofTerm;
     }
 
-    /** Returns the number of configuration changes after an index. */
+    /** Returns how many entries after the given log index are configuration changes. */
     int changesAfter(long index) {
         long from = Math.max(index, baseIndex) + 1;
         return from > lastIndex
@@ -142,15 +142,15 @@ public final class DurableLog {
         return segment;
     }
 
-    /** Returns the offset in the last segment at which the log ends. */
+    /** Returns the byte offset just after the last durable record, within the log's last segment file. */
     public int end() {
         return offset;
     }
 
     /**
-     * Tells whether the log is marked as cleanly closed at its current end. The mark is in the {@code .synced} file
-     * next to the log's directory. Without the mark, damage at the end of the log looks like a torn write, so a member
-     * is not required to report the damage.
+     * Tells whether the member closed its log cleanly and has appended nothing since. A clean close leaves a mark in
+     * the {@code .synced} file next to the log's directory. Without that mark, damage at the end of the log looks like
+     * a torn write, so the member is not required to report the damage.
      */
     public boolean isMarkedAsClosed() {
         byte[] marks = disk.durableBytes(
@@ -165,7 +165,10 @@ public final class DurableLog {
         return name.equals(segment) && in.getLong(newest + 32) == offset && in.getInt(newest + 60) == 1;
     }
 
-    /** Reads the records that have become durable since the last call. Does nothing once the disk has crashed. */
+    /**
+     * Reads the log records that have become durable since the previous {@code refresh}. Does nothing if the disk has
+     * crashed since this object was created.
+     */
     public void refresh() {
         if (disk.durableChanges() == seenChanges || disk.crashes() != crashes) {
             return;
@@ -253,8 +256,8 @@ public final class DurableLog {
         long entryTerm = fields[2];
         long index = fields[3];
         if (lastIndex < 0 || index > lastIndex + 1 || index <= baseIndex) {
-            // This entry does not continue the entries read so far, so treat it as the start of the log. Either older
-            // segments were deleted, or the snapshot that preceded this entry is gone.
+            // The entry's index does not follow on from the entries read so far, so treat the entry as the start of the
+            // log. This happens if older segments were deleted, or if the snapshot that preceded the entry is gone.
             baseIndex = index - 1;
             baseTerm = 0;
             lastIndex = index - 1;
@@ -307,8 +310,8 @@ public final class DurableLog {
         }
 
         /**
-         * Moves to the next field, and returns false at the end. The log's messages have only varint and
-         * length-delimited fields.
+         * Moves to the next field of the protobuf message, and returns false if there is none. Handles only varint and
+         * length-delimited fields, because log records contain no other kinds.
          */
         boolean next() {
             if (at >= end) {

@@ -20,8 +20,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends one client request, either through a member in the client's own process or through a {@link RaftClient}. Where
- * the API has equivalent overloads, it picks one at random.
+ * Sends one client request, either through a member in the client's own process or through a {@link RaftClient}. If
+ * several overloads of an API method would do the same, the gateway picks one at random, so that all are tested.
  */
 public abstract class Gateway<C, R> {
     final CallTracker calls;
@@ -37,8 +37,8 @@ public abstract class Gateway<C, R> {
     }
 
     /**
-     * Returns the member or remote client through which this gateway sends. Callers need it for sessions, because a
-     * {@code ClientSession} is tied to the member or client that created it.
+     * Returns the member or {@code RaftClient} through which this gateway sends requests. A caller that uses a
+     * {@code ClientSession} needs to know this, because a session is tied to the member or client that created it.
      */
     public abstract Proposer<C, R> proposer();
 
@@ -53,8 +53,8 @@ public abstract class Gateway<C, R> {
     }
 
     /**
-     * Proposes a command. {@code proposer} is evaluated only when the simulated process makes the call, which is later
-     * if the process is paused.
+     * Proposes a command through the object that {@code proposer} supplies. If the simulated process is paused, both
+     * the call of the supplier and the proposal are delayed until the process resumes.
      */
     public CompletableFuture<R> propose(Class<?> type, Supplier<Proposer<C, R>> proposer, C command) {
         return usesDefaultTimeout()
@@ -120,7 +120,10 @@ public abstract class Gateway<C, R> {
         }
     }
 
-    /** Sends requests through a {@link RaftClient} in a process without a member. All its queries are linearizable. */
+    /**
+     * A gateway for a client whose process runs no member. It sends requests through a {@link RaftClient}, so queries
+     * are always linearizable, whatever consistency the caller asks for.
+     */
     public static final class Remote<C, R> extends Gateway<C, R> {
         private final RemoteClient<RaftClient<C, R>> remote;
         private final RaftClient<C, R> client;

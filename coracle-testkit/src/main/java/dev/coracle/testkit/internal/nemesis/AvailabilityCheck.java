@@ -16,23 +16,27 @@ import java.util.SplittableRandom;
 import java.util.function.LongConsumer;
 
 /**
- * Checks {@link Invariant#MAJORITY_SERVES} while faults are in progress. A trial repairs a bare majority of the voters
- * and the links between them, keeps all other hosts broken, and then sends writes until one succeeds.
+ * Checks that a healthy majority can commit writes while other hosts are broken ({@link Invariant#MAJORITY_SERVES}).
+ * Each such check is called a trial. A trial repairs just enough voters to form a majority, and the links between those
+ * voters. It leaves the other hosts broken, and sends writes until one succeeds.
  */
 public final class AvailabilityCheck {
     /** The number of election timeouts within which a healthy majority must complete a write. */
     public static final int ELECTION_TIMEOUTS = 20;
 
     /**
-     * Limits the total length of a trial, in election timeouts. A trial restarts its wait for a write whenever a
-     * repaired member stops or has to be replaced, so the trial could otherwise go on forever. Reaching this limit is
-     * not a violation.
+     * The maximum length of one availability check, in election timeouts. A check waits for a write to succeed, and
+     * restarts that wait whenever it has to repair another host or restart a member. Without this limit, a check could
+     * go on forever. Reaching the limit is not a violation.
      */
     private static final int MAX_STEPS = 3 * ELECTION_TIMEOUTS;
 
     private static final Duration ELECTION_TIMEOUT = Duration.ofNanos(Timing.ELECTION_NANOS);
 
-    /** Sends a write through the member on a host. If the write succeeds, {@code done} gets the index of its entry. */
+    /**
+     * Sends a write through the member on a host. If the write succeeds, the callback {@code done} receives the write's
+     * log index.
+     */
     public interface Writer {
         void write(int host, LongConsumer done);
     }
@@ -52,8 +56,8 @@ public final class AvailabilityCheck {
     }
 
     /**
-     * Repairs a majority of the voters, and starts checking that it can commit a write. If possible, the host
-     * {@code victim} stays broken.
+     * Repairs a majority of the voters, and starts checking that this majority can commit a write. The host
+     * {@code victim} stays broken, unless no majority can be formed without it.
      */
     void check(int victim, SplittableRandom random) {
         new Trial(List.of(victim), random, index -> timer.release()).step();
@@ -98,7 +102,9 @@ public final class AvailabilityCheck {
     }
 
     private final class Trial {
-        /** All hosts, in the order in which this trial prefers to repair them. The victims come last. */
+        /**
+         * All hosts, in the order in which this trial picks hosts to repair. Hosts that should stay broken come last.
+         */
         private final List<Integer> candidates = new ArrayList<>();
 
         private final List<Integer> healthy = new ArrayList<>();
@@ -152,7 +158,7 @@ public final class AvailabilityCheck {
         /**
          * Repairs and starts enough hosts to form a majority of the voters. During a membership change, members may use
          * different configurations, so this method tries to repair a majority in each configuration. Returns false if
-         * too many voters of the last committed configuration have lost their disks.
+         * the last committed configuration cannot get a majority, because too many of its voters have lost their disks.
          */
         private boolean healMajority() {
             boolean possible = healMajority(cluster.raftChecker().committedBy());

@@ -25,8 +25,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * Changes the membership and the leadership of a cluster, as far as the {@link Operator} says that the cluster can
- * afford it. Methods that return a boolean tell whether the request was made.
+ * Injects faults that change a cluster's membership or leadership. Before requesting fewer voters, this class asks the
+ * {@link Operator} whether the cluster can afford that. A boolean result tells whether a change was requested, not
+ * whether it succeeded.
  */
 public final class MemberFaults {
     private static final int MAX_HOSTS = 9;
@@ -61,7 +62,10 @@ public final class MemberFaults {
         return true;
     }
 
-    /** Makes a call either at the member on a host or through a {@link ClusterClient}, chosen at random. */
+    /**
+     * Makes an administrative API call in one of two ways, chosen at random: {@code byMember} on the member that runs
+     * on {@code host}, or {@code byClient} on a {@link ClusterClient}.
+     */
     private CompletableFuture<?> ask(
             int host,
             SplittableRandom random,
@@ -131,7 +135,7 @@ public final class MemberFaults {
         return true;
     }
 
-    /** Requests the demotion of the member on a host, whatever state the other members are in. */
+    /** Requests the demotion of the member on a host, even if other members are down or unreachable. */
     boolean demote(int host, SplittableRandom random) {
         boolean asks = cluster.id(host) != 0 && operator.mayAskForFewerVoters();
         if (asks) {
@@ -140,7 +144,7 @@ public final class MemberFaults {
         return asks;
     }
 
-    /** Requests the promotion of the member on a host, whatever state that member is in. */
+    /** Requests the promotion of the member on a host, even if that member is down or lags behind. */
     void promote(int host, SplittableRandom random) {
         var unused = change(MemberChanges.none().promote(cluster.id(host)), random);
     }
@@ -154,7 +158,10 @@ public final class MemberFaults {
                 client -> client.change(changes));
     }
 
-    /** Demotes the members on these hosts in one change. With two members, the configuration becomes joint. */
+    /**
+     * Demotes the members on the given hosts in one configuration change. Demoting two members at once puts the cluster
+     * into joint consensus.
+     */
     boolean demote(List<Integer> hosts) {
         CompletableFuture<Boolean> done = new CompletableFuture<>();
         if (!operator.canLoseVoters(hosts.size()) || !change(hosts, ConfChangeType.ADD_LEARNER_NODE, done)) {
@@ -171,7 +178,8 @@ public final class MemberFaults {
     }
 
     /**
-     * Adds the leader as a voter again. This puts a configuration change into the log without changing the membership.
+     * Puts a configuration change into the log without changing the membership. The change adds the leader as a voter,
+     * which the leader already is.
      */
     void addLeaderAgain() {
         int leader = cluster.leader();
@@ -202,9 +210,9 @@ public final class MemberFaults {
     }
 
     /**
-     * Asks the leader to change the members on all {@code hosts} in one configuration change. {@code type} says what
-     * happens to each of them. The request uses the RPC service that Coracle offers for compatibility with raftify,
-     * another Raft library.
+     * Asks the leader for one configuration change that affects the member on each of {@code hosts}. {@code type} says
+     * what happens to those members, such as promotion or demotion. The request goes to the RPC service that Coracle
+     * offers for compatibility with raftify, another Raft library.
      */
     private boolean change(List<Integer> hosts, ConfChangeType type, CompletableFuture<Boolean> done) {
         List<String> addresses = new ArrayList<>();
@@ -238,7 +246,10 @@ public final class MemberFaults {
         return true;
     }
 
-    /** Starts up to {@code most} new members at once, within the limits on the numbers of hosts and members. */
+    /**
+     * Adds up to {@code most} hosts, and starts a joining member on each. Adds fewer hosts if {@code MAX_HOSTS} or
+     * {@code MAX_MEMBERS} would be exceeded.
+     */
     boolean join(int most) {
         int joined = 0;
         int members = operator.members().size();

@@ -21,14 +21,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 /**
- * Permanently disables the leader of a healthy cluster, and checks that locks soon work again
- * ({@link Invariant#LOCKS_FOLLOW_THE_LEADER}). Lease TTLs and request timeouts are long here, so that a client cannot
- * pass the check just by timing out and retrying.
+ * Permanently disables the leader of a healthy cluster, and checks that the store's distributed locks soon work again
+ * ({@link Invariant#LOCKS_FOLLOW_THE_LEADER}). This trial uses long lease TTLs and request timeouts, so that a client
+ * cannot pass just by timing out and retrying.
  */
 final class FailoverTrial {
     /**
-     * How much longer than ordinary writes the lock operations may take to recover from a failover. This time allows
-     * for one failed attempt by a client, and for a few commits.
+     * The extra time that lock operations get to finish after a failover, counted from when ordinary writes succeed
+     * again. It is enough for one failed attempt by a client, and for a few commits.
      */
     private static final Duration SLACK = Duration.ofSeconds(3);
 
@@ -60,8 +60,9 @@ final class FailoverTrial {
     }
 
     /**
-     * Disables the leader, and checks that locks soon work again. Does nothing if there is no leader, if the
-     * configuration is joint or has fewer than three voters, or if no {@code allowed} fault can disable a leader.
+     * Disables the leader, and checks that the store's locks soon work again. Does nothing if there is no leader, or if
+     * the cluster is in joint consensus or has fewer than three voters. Also does nothing if {@code allowed} contains
+     * no fault that can disable a leader.
      */
     void run(Set<Fault> allowed) {
         List<Fault> faults = Stream.of(Fault.PAUSE, Fault.ISOLATE, Fault.KILL)
@@ -101,8 +102,8 @@ final class FailoverTrial {
     }
 
     /**
-     * Lets all clients find the leader. Then makes each of the two {@code holders} take one lock and wait for the
-     * other's lock.
+     * Sets up the clients before the leader is disabled. First, each client sends a request, so that it knows the
+     * leader. Then each of the two {@code holders} takes a lock of its own, and waits for the other holder's lock.
      */
     private void prepare(List<User> all, List<User> holders, CompletableFuture<Boolean> failed) {
         all.forEach(user -> start(user, "prepares", store -> store.setLimits(StoreLimits.DEFAULTS)));
@@ -164,8 +165,8 @@ final class FailoverTrial {
     }
 
     /**
-     * Lets time pass until all client tasks whose description ends with {@code sort} have finished. Fails if that takes
-     * longer than {@code limit}.
+     * Runs the simulation until every client task whose description ends with the suffix {@code sort} has finished.
+     * Reports a violation of {@code invariant} if that takes longer than {@code limit}.
      */
     private void await(Invariant invariant, String sort, Duration limit) {
         boolean ended = processes.runUntil(() -> pending.stream().noneMatch(text -> text.endsWith(sort)), limit);

@@ -9,7 +9,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The run of one seed of a {@code Simulation}. An instance can be run only once. */
+/** One execution of a {@code Simulation} with one seed. An instance can be run only once. */
 public interface SeedRun extends AutoCloseable {
     /**
      * The settings that determine a run, apart from its seed.
@@ -22,20 +22,20 @@ public interface SeedRun extends AutoCloseable {
             Plan plan,
             @Nullable Consumer<String> diary) {}
 
-    /** Creates the run of a seed. */
+    /** Creates a {@code SeedRun} for a given seed. */
     interface Factory {
         SeedRun open(long seed, Options options);
     }
 
-    /** Runs the seed to its end, and throws a {@link Violation} if an invariant is broken. */
+    /** Runs the whole simulation for this seed. Throws a {@link Violation} if an invariant is broken. */
     SeedReport run();
 
-    /** Returns the sequence numbers of the faults that were injected. */
+    /** Returns which faults this run injected. Each fault is identified by its position in the run, counted from 0. */
     BitSet injectedNumbers();
 
     /**
-     * Returns the number of client operations in this run. They are numbered from 0, so that a {@link Plan} can select
-     * some of them.
+     * Returns how many client operations this run has. A {@link Plan} selects operations by their sequence numbers,
+     * which go from 0 to this count minus one.
      */
     int operations();
 

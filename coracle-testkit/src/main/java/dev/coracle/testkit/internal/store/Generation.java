@@ -5,18 +5,19 @@ import dev.coracle.testkit.history.Counter;
 import dev.coracle.testkit.history.History;
 
 /**
- * The period from the start of a cluster until it is replaced by a cluster restored from an older state. A restore
- * loses writes, so each such period uses its own map and counter. All periods use the same locks.
+ * One period in the life of a simulated store. A generation begins when a cluster starts, and ends when that cluster is
+ * replaced by one restored from an older state. A restore loses writes, so clients use a new map and a new counter in
+ * each generation. They use the same locks in all generations.
  */
 final class Generation {
     final History<Counter.Input, Long> counterHistory = new History<>();
 
-    /** The name of both the store map and the store counter that clients use during this generation. */
+    /** During this generation, clients use one map and one counter in the store. Both have this name. */
     final String name;
 
     /**
-     * Whether this generation has ended, because its cluster was replaced by one restored from an older state. The
-     * restored cluster may still answer calls that began in this generation.
+     * Whether this generation's cluster has been replaced by one restored from an older state. A client call that began
+     * before the replacement may still get its answer from the restored cluster.
      */
     boolean isOver;
 

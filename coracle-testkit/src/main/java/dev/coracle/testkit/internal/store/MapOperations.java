@@ -16,16 +16,16 @@ import java.util.SplittableRandom;
 import java.util.function.Predicate;
 
 /**
- * Random client operations on a map and a counter in the store. They are recorded in histories for the linearizability
- * checker.
+ * Performs random client operations on a map and a counter in the store, and records the operations in histories for
+ * the linearizability checker.
  */
 final class MapOperations {
     private static final int KEYS = 3;
 
     /**
-     * The map methods that repeat a read and a conditional write until the write succeeds. The last read may start just
-     * before the request timeout expires, and the read and the write may each take another timeout. So these methods
-     * may take three request timeouts in all.
+     * The {@code StoreMap} methods that may take up to three request timeouts. These methods repeat a read and a
+     * conditional write until the write succeeds. The last repetition may start just before the first timeout expires,
+     * and its read and its write may each take one more timeout.
      */
     private static final Set<String> RETRYING = Set.of("StoreMap.replace/3", "StoreMap.compute/2");
 
@@ -107,8 +107,8 @@ final class MapOperations {
     }
 
     /**
-     * Reads the map's size or whole content. The linearizability checker works key by key, so this result is instead
-     * compared with the store's recorded revisions.
+     * Reads the map's size or whole content, and checks the result. The linearizability checker cannot check reads of
+     * several keys. Instead, the result must match a revision that the store had at some time during the read.
      */
     private void readWhole(User user, SplittableRandom random) throws InterruptedException {
         StoreMap<String> map = mapOf(user, user.generation.name);
