@@ -1,12 +1,14 @@
 package dev.coracle.testkit;
 
-/** The properties that must hold in every simulated run, whichever faults it has. */
+/** The properties that must hold in every simulated run, no matter which faults are injected. */
 public enum Invariant {
     /** Each term has at most one leader (§5.2). */
     ELECTION_SAFETY,
     /** A member votes for at most one candidate in a term, and remembers its term and vote across restarts (§5.2). */
     ONE_VOTE_A_TERM,
-    /** A member id belongs to one data directory for ever. No other directory runs under that id. */
+    /**
+     * Each member id is only ever used with one data directory. No member runs with the same id on another directory.
+     */
     ONE_DIRECTORY_AN_ID,
     /**
      * A member acknowledges an entry or casts a vote only when its disk would keep that entry or vote through a power
@@ -25,28 +27,32 @@ public enum Invariant {
     /** A member that restarts still has every entry, term and vote that was durable before. */
     NOTHING_FORGOTTEN,
     /**
-     * A member's term, commit index and applied index never decrease. After a restart, term and commit index are at
-     * least those that its disk held.
+     * A running member's term, commit index and applied index never decrease. A restarted member begins with a term and
+     * a commit index that are at least as high as the values that it had stored on disk.
      */
     NEVER_BACK,
-    /** The n-th command is the same, and has the same result, wherever it is applied (§5.4.3). */
+    /** All members apply the same commands in the same order, and get the same result for each command (§5.4.3). */
     STATE_MACHINE_SAFETY,
     /**
-     * After n commands every member writes the same snapshot, whether it applied the commands or received a snapshot.
+     * Snapshots that cover the same commands are identical on all members. This holds whether a member applied those
+     * commands itself or got its state from the leader's snapshot.
      */
     SNAPSHOTS_ALIKE,
     /** A member's queues, pending requests and outstanding disk writes do not grow without bound. */
     BOUNDED,
-    /** No member keeps working for ever without letting simulated time pass. */
+    /**
+     * No member gets into a busy loop, in which it always has more work to do and so keeps simulated time from
+     * advancing.
+     */
     TIME_PASSES,
-    /** Every request ends by its deadline. */
+    /** Every request succeeds or fails by its deadline; none hangs. */
     EVERY_REQUEST_ENDS,
-    /** No member finds one of its own invariants broken. */
+    /** None of the internal consistency checks in a member's own code fails. */
     OWN_INVARIANTS,
     /**
-     * A member that is started on an outdated copy of a data directory must stop. This is required only if the cluster
-     * can know that the copy is outdated: some running member has seen the original directory in use after the copy was
-     * made.
+     * A member that is started on an outdated copy of its data directory must stop. This is required only if the
+     * cluster can know that the copy is outdated. The cluster can know if, after the copy was made, the member ran on
+     * the original directory and was seen by another member that is still running.
      */
     COPIES_REFUSED,
     /** No member rejects its files as damaged unless a fault has damaged them. */
@@ -58,25 +64,29 @@ public enum Invariant {
      * really existed.
      */
     LINEARIZABILITY,
-    /** The simulation itself runs without an unexpected exception. */
+    /** The simulation's own code throws no unexpected exception. */
     SIMULATION,
     /**
-     * An acknowledged command is applied exactly once. A command that is reported as certainly not done is never
-     * applied.
+     * A client can trust the reported outcome of a command. If success is reported, the command is applied exactly
+     * once. If the command is reported to have certainly not taken effect, it is never applied.
      */
     CERTAINTY,
-    /** A backup or a requested snapshot contains every command that was acknowledged before the call. */
+    /**
+     * A backup, or a snapshot taken on request, contains every command that was acknowledged before the backup or
+     * snapshot was requested.
+     */
     BACKUP_COMPLETE,
     /** After a restart, a member's log has at most one configuration change after its commit index. */
     ONE_PENDING_CHANGE,
     /**
-     * The set of voters changes only when a majority of the new set stores all entries committed so far. Each member
-     * that the change promotes to voter must store them too.
+     * The cluster changes its set of voters only when a majority of the new voter set has stored all entries committed
+     * so far. A member that the change promotes to voter must also have stored all those entries.
      */
     NEW_VOTERS_STORE,
     /**
-     * No request is served by the wrong cluster. Also, if a member loses its disk and creates a new cluster by mistake,
-     * it stops for good when its original cluster contacts it.
+     * Separate clusters never get mixed up: a request meant for one cluster is never served by another. Also, a member
+     * that has lost its disk may found a new cluster by mistake. That member must stop permanently as soon as a member
+     * of the original cluster contacts it.
      */
     CLUSTERS_APART,
     /**
@@ -85,47 +95,51 @@ public enum Invariant {
      */
     MAJORITY_SERVES,
     /**
-     * If a command throws in {@code apply}, the member stops and reports the command's log index. After the operator
-     * has configured that entry to be skipped, neither the command nor a retry of it is applied.
+     * If the state machine's {@code apply} method throws, the member stops and reports the log index of the offending
+     * command. The operator can then configure the members to skip that log index. After that, no member applies the
+     * command, even if a client sends the command again.
      */
     SKIPPED_ONCE,
     /**
-     * {@code Raft.verify}, which compares the members' states, includes all commands acknowledged before the call. It
-     * never reports equal states as different.
+     * {@code Raft.verify} compares the members' states at a point in the log that covers all commands acknowledged
+     * before {@code verify} was called. It never reports a difference between states that are equal.
      */
     EQUAL_STATES_VERIFY,
     /**
-     * No member has to apply an entry that needs a newer application version than the member runs. The same holds for
-     * Coracle's own feature levels. At each log entry, all members agree on the cluster's minimum feature level. The
-     * entry's command never needs a level above that minimum.
+     * No member has to apply a log entry that its software is too old for. This covers both the application's version
+     * and Coracle's feature level, which is the version number of Coracle's own features. Also, all members agree on
+     * which feature level the whole cluster supports at each log index, and the command at that index never needs a
+     * higher level.
      */
     VERSIONS_SUFFICE,
     /**
-     * At most one holder of a lock believes that it holds the lock. This need not be true if a clock jumps, someone
-     * deletes the holder's key, or the cluster is restored to an older state.
+     * At any time, at most one client believes that it holds a given lock. This is not required if a clock jumps, if
+     * someone deletes the store key that represents the held lock, or if the cluster is restored to an older state.
      */
     ONE_VALID_HOLD,
     /**
-     * Each holder of a lock gets a higher fencing token than the previous holder. Once a new holder has the lock, a
-     * write that requires the previous holder to own the lock fails. Tokens may fall only if the cluster is restored on
-     * a host whose wall clock is behind.
+     * Each holder of a lock gets a higher fencing token than the previous holder. Also, once the lock has a new holder,
+     * the store rejects any write that is conditional on the previous holder still owning the lock. Tokens may fall in
+     * one case only: when the cluster is restored from a backup on a host whose wall clock is behind.
      */
     TOKENS_RISE,
     /**
-     * Neither a dead holder nor an abandoned attempt to acquire a lock blocks that lock for longer than a fixed time.
+     * A lock becomes available again within a fixed time after its holder dies, or after a client abandons an attempt
+     * to acquire the lock.
      */
     LOCKS_BECOME_FREE,
-    /** A watch reports every change once and in order. */
+    /** A watch on keys of the store reports every change of those keys exactly once, and in order. */
     WATCHES_COMPLETE,
     /** A key with a TTL or a lease is removed after its time has run out, and never earlier. */
     KEYS_EXPIRE,
     /**
-     * The methods of a store behave as documented when they throw, interrupt a thread, or report that a lock was lost.
+     * The store's API behaves as documented when it throws an exception, interrupts a thread, or reports that a lock
+     * was lost.
      */
     STORE_CONTRACT,
     /**
-     * A state machine on disk is used only while it is open. Its member closes it exactly once, after closing all
-     * snapshots and digests taken from it.
+     * A member uses an on-disk state machine only while the state machine is open. The member closes the state machine
+     * exactly once, and first closes all snapshots and digests that it took from the state machine.
      */
     OPEN_BEFORE_USE,
     /**
@@ -133,27 +147,31 @@ public enum Invariant {
      * of on-disk state machines.
      */
     NO_CHECKPOINT_ON_HEAP,
-    /** After all faults have ended, a member keeps one checkpoint and no remains of other checkpoints. */
+    /**
+     * After all faults have ended, a member with an on-disk state machine keeps only one checkpoint (snapshot of its
+     * state), and no leftover files of other checkpoints.
+     */
     ONE_CHECKPOINT_KEPT,
     /**
-     * After all faults have ended, a member keeps only one snapshot, and disk space for two copies of the state is
-     * enough to receive a snapshot.
+     * Snapshots need only a bounded amount of disk space. A member can receive a snapshot if its disk has room for two
+     * copies of the state machine's state. After all faults have ended, a member keeps only one snapshot.
      */
     ROOM_SUFFICES,
     /**
-     * One harmful request cannot take down the cluster. If its application code hangs, it blocks at most one member; if
-     * that code throws, no member stops. A query that crashes its process kills at most two members, or one if the
-     * client does not resend unanswered queries.
+     * One harmful request cannot take down the cluster. If the application code that handles the request hangs, at most
+     * one member is blocked. If that code throws, no member stops. If a query crashes the process that runs it, at most
+     * two members die, or at most one if the client does not resend unanswered queries.
      */
     HARM_STAYS_LOCAL,
     /**
-     * After a change of leader, locks can be acquired and released about as soon as ordinary writes succeed again,
-     * however long their lease TTL is.
+     * After a change of leader, clients can acquire and release locks again at about the time when ordinary writes
+     * succeed again. Clients do not have to wait for a lock's lease to expire.
      */
     LOCKS_FOLLOW_THE_LEADER,
     /**
-     * A store grows only as far as the smallest heap that its leader knows allows. When it is full, keys can be deleted,
-     * and it then grows again.
+     * The data in a store never outgrows the members' JVM heaps. The leader limits the size of the data according to
+     * the smallest heap that it knows of. A full store still lets clients delete keys, and afterwards accepts new data
+     * again.
      */
     STATE_FITS_HEAPS
 }

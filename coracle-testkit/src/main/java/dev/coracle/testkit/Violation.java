@@ -16,7 +16,8 @@ public final class Violation extends AssertionError {
     }
 
     /**
-     * Creates a violation with a {@link #picture}: an HTML page that shows the operations that are not linearizable.
+     * Creates a violation of {@code invariant} that comes with a {@link #picture}. The picture is an HTML page with a
+     * timeline of the client operations that are not linearizable.
      */
     public Violation(Invariant invariant, String text, @Nullable Throwable cause, @Nullable String picture) {
         super(text, cause);
@@ -30,7 +31,8 @@ public final class Violation extends AssertionError {
     }
 
     /**
-     * If the clients' history is not linearizable, returns an HTML page with a timeline of the offending operations.
+     * Returns an HTML page with a timeline of the client operations that are not linearizable. The result is empty if
+     * this violation is not about linearizability.
      */
     public Optional<String> picture() {
         return Optional.ofNullable(picture);

@@ -1,6 +1,6 @@
 /**
- * Simulates whole clusters in one thread. The framework, its nodes and their logs run as in production, but over
- * simulated time, disks and networks, and under faults that a seed chooses. The same seed gives the same run.
+ * Simulates whole clusters in one thread. Coracle's production code runs unchanged, but time, disks and networks are
+ * simulated. A random seed determines which faults are injected, and the same seed always gives the same run.
  */
 @NullMarked
 package dev.coracle.testkit;

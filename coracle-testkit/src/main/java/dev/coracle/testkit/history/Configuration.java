@@ -5,54 +5,60 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node of the {@link Search} for a linearization: the operations that are linearized so far, and the model's state
- * after them. Answered operations are <em>required</em>, and unanswered ones are <em>optional</em>. {@code equals}
- * compares only the required operations and the state; {@link #dominates} compares the optional ones.
+ * A node of the {@link Search} for a linearization. A node holds the operations that are linearized (put in order) so
+ * far, and the state of the model after those operations. A linearization must include every operation whose client got
+ * an answer, and may include unanswered operations. {@code equals} compares only the answered operations and the state;
+ * {@link #dominates} compares the unanswered operations.
  */
 final class Configuration<S extends @Nullable Object> {
     /**
-     * The index of the first answered operation that is not linearized yet. Answered operations are sorted by their end
-     * times.
+     * How far this search node has got through the history. The search numbers the answered operations from 0, in the
+     * order of their end times. This is the lowest number of an operation that is not linearized yet.
      */
     final int rank;
     /**
-     * The answered operations that were linearized ahead of their turn: their indexes are higher than {@link #rank}.
-     * This is a bit set that omits the leading words. Bit i of word w stands for the index
-     * {@code (rank / 64 + w) * 64 + i}. The last word is not zero.
+     * The answered operations that this search node has linearized early, while the operation with the lower index
+     * {@link #rank} is still not linearized. The array is a bit set of operation indexes. To save memory, it starts at
+     * the 64-bit word that contains {@code rank}: bit i of element w stands for the index
+     * {@code (rank / 64 + w) * 64 + i}. Trailing zero elements are cut off.
      */
     final long[] placed;
-    /** A bit set of the unanswered operations that the linearization includes so far. The last word is not zero. */
+    /**
+     * The unanswered operations that this search node has linearized, as a bit set of their indexes. Trailing zero
+     * elements of the array are cut off.
+     */
     final long[] used;
     /**
-     * For each replica, where the search continues in that replica's list of stale reads: the position of the first
-     * read that is not linearized yet. Some later reads in the list may already be linearized.
+     * Lets the search skip the stale reads that this node has already linearized. The search keeps one list of stale
+     * reads per replica. Element r is the position of the first read in replica r's list that is not linearized yet.
      */
     final int[] nextStaleReads;
 
     final S state;
     final @Nullable Configuration<S> parent;
     /**
-     * The operations that were linearized since {@link #parent}, in order. An answered operation is stored as its
-     * index, and an unanswered one as {@code ~index}.
+     * The operations that this search node appends to the partial linearization of its {@link #parent}, in order. An
+     * answered operation is stored as its index, and an unanswered one as {@code ~index}.
      */
     final int[] steps;
 
     private final int hash;
 
     /**
-     * Tells at which point of the history this node's state first arises (see {@code Search.statesAt}). The search may
-     * reach this node from several predecessors, and this is the lowest {@link #rank} of any of them. It is -1 if the
-     * search started at this node.
+     * The lowest {@link #rank} of any search node from which the search stepped directly to this node; -1 if the search
+     * started at this node. {@code Search.statesAt} uses this value to tell from which point of the history on the
+     * model can be in this node's state.
      */
     int fromRank;
     /**
-     * The search expands a node in three stages (see {@code Search.follow}). This is the number of stages that are
-     * done.
+     * How many times {@code Search.follow} has processed this node, from 0 to 3. Each time, that method tries to append
+     * a different group of operations.
      */
     int stage;
     /**
-     * Links the visited search nodes that differ only in their unanswered operations. The search walks this list to see
-     * whether an older node makes a new one redundant. Points to the next older node; null at the end of the list.
+     * The next older node in a linked list of visited search nodes; null at the end of the list. The nodes of one list
+     * differ only in which unanswered operations they have linearized. The search walks the list to see whether an
+     * older node makes a new node redundant.
      */
     @Nullable
     Configuration<S> earlierEqual;
@@ -85,9 +91,10 @@ final class Configuration<S extends @Nullable Object> {
     }
 
     /**
-     * Tells whether this search node makes {@code other} redundant. The two nodes must have the same answered
-     * operations and state. Returns true if {@code other} has linearized every unanswered operation that this node has.
-     * Then every continuation of {@code other} is possible from this node too.
+     * Tells whether the search can skip the node {@code other}, because every way to continue from {@code other} is
+     * also possible from this node. That is the case if this node's linearized unanswered operations are a subset of
+     * those of {@code other}. The caller must ensure that both nodes have the same answered operations and the same
+     * model state.
      */
     boolean dominates(Configuration<S> other) {
         return Bits.contains(other.used, used);

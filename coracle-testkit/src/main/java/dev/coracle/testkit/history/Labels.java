@@ -25,8 +25,8 @@ final class Labels {
     }
 
     /**
-     * Returns a value's text, with the middle cut out if it is long. The end is kept because it shows a list's newest
-     * elements.
+     * Formats a value for a report. A long text is shortened in the middle, not at the end, because the text of a list
+     * ends with the list's newest elements.
      */
     static String shortened(@Nullable Object value) {
         String text = String.valueOf(value);

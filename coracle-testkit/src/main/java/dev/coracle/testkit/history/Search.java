@@ -64,40 +64,57 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     private final Model<S, I, O> model;
     private final int maxConfigurations;
     private final Predicate<S> viable;
-    /** For each state, the indexes of the answered operations whose output is possible only in that state. */
+    /**
+     * Helps the search detect dead ends. Maps a state of the model to the indexes of the answered operations that need
+     * this state: in any other state, they could not return the output that their clients saw.
+     */
     private final Map<S, int[]> needing = new HashMap<>();
     /**
-     * Tells {@link #mayBeLeft} which operations can bring a state back. Maps a state to the indexes of the operations
-     * that can lead to it. The index of an unanswered operation is stored as {@code ~index}. Filled on demand, and only
-     * for the states in {@link #needing}.
+     * Maps a state of the model to the indexes of the operations that can produce this state. {@link #mayBeLeft} uses
+     * the map to tell whether the model can return to a state after leaving it. The index of an unanswered operation is
+     * stored as {@code ~index}. Filled on demand, and only for the states in {@link #needing}.
      */
     private final Map<S, int[]> making = new HashMap<>();
     /**
-     * Lets the method {@code mayComeNext} stop its scan as soon as all further operations were called too late. Element
-     * i is the earliest call time of the answered operations from index i on. Stale reads do not count.
+     * Element i is the earliest call time among the answered operations with index i or higher, ignoring stale reads.
+     * The method {@code mayComeNext} scans for operations that were called by a given time. This array tells that
+     * method when no more such operations follow, so that the scan can stop early.
      */
     private final long[] lowestCall;
-    /** A cache of the results of the method {@code mayComeNext}, indexed by its argument. */
+    /**
+     * Caches the results of the method with the same name: element r is {@code mayComeNext(r)}, or null if that has not
+     * been computed yet.
+     */
     private final int[] @Nullable [] mayComeNext;
-    /** For each answered operation, whether it leaves the state unchanged. */
+    /** For each answered operation, whether the operation only reads the state of the model and does not change it. */
     private final boolean[] isRead;
-    /** For each replica, the indexes of its stale reads, sorted by their end times. */
+    /**
+     * The stale reads of the history, grouped by the replica that answered them. Each inner array holds one replica's
+     * reads as indexes into {@code required}, in the order in which the reads ended.
+     */
     private final int[][] replicas;
     /**
      * Like {@link #lowestCall}, but for scans over the stale reads of one replica. Element [r][i] is the earliest call
      * time of the reads in {@code replicas[r]} from position i on.
      */
     private final long[][] lowestReadCall;
-    /** For each unanswered operation, the index of the previous unanswered operation with an equal input, or -1. */
+    /**
+     * For each unanswered operation, the index of the previous unanswered operation with an equal input, or -1 if there
+     * is none. Such operations are interchangeable, so the search tries them only in the order of their calls.
+     */
     private final int[] previousWithEqualInput;
 
     private final Map<Configuration<S>, Configuration<S>> visited = new LinkedHashMap<>();
     /**
-     * The search nodes that have yet to be extended by an answered operation, in one queue for each
-     * {@link Configuration#rank}.
+     * The work queues of the search: the nodes to which the search has yet to try appending an answered operation.
+     * There is one queue for each {@link Configuration#rank}.
      */
     private final List<ArrayDeque<Configuration<S>>> waiting = new ArrayList<>();
-    /** Like {@link #waiting}, but for the search nodes that only remain to be extended by an unanswered operation. */
+    /**
+     * The low-priority work queues of the search, one for each {@code Configuration.rank}. A node moves here from
+     * {@link #waiting} when the search has tried appending answered operations to it, and has yet to try unanswered
+     * ones.
+     */
     private final List<ArrayDeque<Configuration<S>>> waitingForOptional = new ArrayList<>();
 
     private int highest;
@@ -188,16 +205,16 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     }
 
     /**
-     * Searches until a linearization is found, all possibilities are exhausted, or {@code maxConfigurations} nodes were
-     * examined.
+     * Searches for a linearization. Stops on finding one, on proving that none exists, or after examining
+     * {@code maxConfigurations} search nodes.
      */
     Ending run() {
         return run(false);
     }
 
     /**
-     * Like {@link #run()}, but continues after the first linearization, so that {@link #statesUntil} knows all
-     * reachable states.
+     * Like {@link #run()}, but keeps searching after a linearization is found. {@link #statesUntil} can then return
+     * every state of the model that the history allows.
      */
     Ending runExhaustively() {
         return run(true);
@@ -233,9 +250,10 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     }
 
     /**
-     * Tries to extend the search node {@code from} by another operation. Each node passes through three stages, one per
-     * call, and is queued again between them. Stage one tries the remaining answered operation that ended first. Stage
-     * two tries the other answered operations. Stage three tries the unanswered ones.
+     * Creates successors of the search node {@code from}, by trying to append one more operation to the node's partial
+     * linearization. This method is called up to three times per node, and queues the node again after the first two
+     * calls. The first call tries the earliest-ending answered operation that is not linearized yet. The second call
+     * tries the other answered operations. The third call tries the unanswered operations.
      */
     private void follow(Configuration<S> from) {
         int stage = from.stage++;
@@ -294,9 +312,10 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     }
 
     /**
-     * Tells whether the search should go on after the operation {@code placed} has changed the state of the search node
-     * {@code from}. Returns false at a dead end: a remaining operation needs the old state to give its output, and no
-     * remaining operation can bring the old state back.
+     * Detects dead ends of the search. The caller wants to append the operation {@code placed} to the search node
+     * {@code from}, which would take the model out of the state {@code from.state}. Returns false if that is a dead
+     * end: another operation that is not linearized yet needs {@code from.state} to give its recorded output, and no
+     * remaining operation can bring that state back.
      */
     private boolean mayBeLeft(Configuration<S> from, int placed) {
         return !hasAnother(needing.getOrDefault(from.state, NONE), from, placed)
@@ -304,8 +323,9 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     }
 
     /**
-     * Tells whether any operation in {@code effects} is not yet linearized in the search node {@code from}. Ignores the
-     * operation {@code placed}. Scans backwards, because late operations are the most likely to remain.
+     * Tells whether {@code effects} contains an operation, other than {@code placed}, that the search node {@code from}
+     * has not linearized yet. Scans the array backwards, because the operations at its end are the least likely to be
+     * linearized.
      */
     private boolean hasAnother(int[] effects, Configuration<S> from, int placed) {
         for (int at = effects.length - 1; at >= 0; at--) {
@@ -342,7 +362,8 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
             }
         }
         found.earlierEqual = earlierEqual;
-        // If the map already has an equal key, put() keeps that key. The value is always the newest equal node.
+        // Make the new node the head of the linked list of equal nodes. Only the map's value matters as the head: if
+        // the map already has an equal key, put() keeps the old key and replaces just the value.
         visited.put(found, found);
         configurations++;
         waiting.get(found.rank).add(found);
@@ -353,9 +374,9 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     }
 
     /**
-     * Returns the indexes of the answered operations that may be linearized next, if {@code rank} is the index of the
-     * first one that remains. An operation qualifies if it was called before operation {@code rank} ended, and is not a
-     * stale read.
+     * Returns the indexes of the answered operations that real-time order allows to be linearized next. {@code rank} is
+     * the index of the earliest-ending answered operation that is not linearized yet. An operation qualifies if it was
+     * called before operation {@code rank} ended, and is not a stale read.
      */
     private int[] mayComeNext(int rank) {
         int[] known = mayComeNext[rank];
@@ -375,7 +396,10 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
         return known;
     }
 
-    /** A mutable builder for the next {@link Configuration}. */
+    /**
+     * Builds a new search node (a {@link Configuration}) by appending operations to a copy of an existing node, or to
+     * an empty linearization.
+     */
     private final class Step {
         private final @Nullable Configuration<S> from;
         private final S state;
@@ -489,7 +513,8 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     }
 
     /**
-     * Returns the search node that got furthest through the history, or null if the model rejected all starting states.
+     * Returns the search node that got furthest through the history, that is, the one with the highest rank. Returns
+     * null if the search created no node, because the model ruled out every initial state in {@code starts}.
      */
     @Nullable
     Configuration<S> furthest() {
@@ -497,8 +522,8 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     }
 
     /**
-     * Returns the operations on the path to {@link #furthest}, in order. If the search succeeded, this is a complete
-     * linearization.
+     * Returns the operations that the search node {@link #furthest} has linearized, in their linearized order. If the
+     * search succeeded, the list is a complete linearization of the history.
      */
     List<Effect<I, O>> order() {
         ArrayDeque<Configuration<S>> way = new ArrayDeque<>();
@@ -515,17 +540,19 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     }
 
     /**
-     * Returns every model state that the search reached up to a point in the history. That point is the step which
-     * completes the answered operations 0 to {@code rank}, as in {@link #statesAt}. The set is sure to have all
-     * reachable states only if the search was exhaustive, or failed at a later operation.
+     * Returns every state of the model that the search reached from the beginning of the history up to a cut-off point.
+     * The cut-off point is the first search node, on each search path, in which the answered operations 0 to
+     * {@code rank} are all linearized. States may be missing unless the search was exhaustive, or failed at an
+     * operation with an index above {@code rank}.
      */
     Set<S> statesUntil(int rank) {
         return states(configuration -> configuration.fromRank <= rank);
     }
 
     /**
-     * Returns the model states that the search found at one point in the history: right after the step that completes
-     * the answered operations 0 to {@code rank}. Before that step, at least one of them was not yet linearized.
+     * Returns the states that the model can have once the answered operations 0 to {@code rank} are all linearized, as
+     * far as the search has found them. Each search path contributes the state of its first node that includes all
+     * these operations.
      */
     Set<S> statesAt(int rank) {
         return states(configuration -> configuration.fromRank <= rank && configuration.rank > rank);

@@ -16,11 +16,14 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates the on-disk state machines of one cluster, counts their checkpoints, and checks how the members use them. It
- * also tracks which hosts still run an in-memory state machine.
+ * Creates the on-disk state machines of one cluster, counts their checkpoints, and checks that the members use these
+ * state machines correctly. This class also tracks which hosts still run an in-memory state machine.
  */
 public final class DiskMachines {
-    /** The beginning of the message with which a member reports a missing or damaged file of a checkpoint. */
+    /**
+     * The text that identifies a member's error message about a missing or damaged checkpoint file. The message begins
+     * with this text.
+     */
     public static final String DAMAGE = "the checkpoint's file /";
 
     private final Processes processes;
@@ -30,8 +33,8 @@ public final class DiskMachines {
     private final TableMachine.Mistake mistake;
 
     /**
-     * The on-disk state machine of each host's latest process. A host has no entry if that process kept its state in
-     * memory.
+     * Maps each host to the on-disk state machine of the process that was last started there. A host is absent from the
+     * map if that process used an in-memory state machine.
      */
     private final Map<Host, TableMachine<?, ?>> machines = new HashMap<>();
 
@@ -71,12 +74,15 @@ public final class DiskMachines {
         return compacts;
     }
 
-    /** Stops the simulated storage engines from compacting their table files, so that a damaged file stays in use. */
+    /**
+     * Stops all on-disk state machines from compacting their data files. A compaction could otherwise replace a file
+     * that a fault has damaged on purpose.
+     */
     public void stopCompactions() {
         compacts = false;
     }
 
-    /** Sets whether members that start from now on keep their state on the heap or on disk. */
+    /** Chooses the kind of state machine for members that start from now on: in-memory if true, on-disk if false. */
     public void setStartsOnHeap(boolean value) {
         startsOnHeap = value;
     }
@@ -90,8 +96,9 @@ public final class DiskMachines {
     }
 
     /**
-     * Returns the state machine for a new process: {@code machine} itself if members currently keep their state in
-     * memory, and otherwise a wrapper that stores it on disk.
+     * Returns the state machine that a starting process should use. If new members are currently set to keep their
+     * state in memory, returns {@code machine} itself. Otherwise returns a wrapper that stores the state of
+     * {@code machine} on disk.
      */
     public <C, R extends @Nullable Object> StateMachine<C, R> observe(
             SimProcess process, StateMachineChecker<C, R>.CheckedMachine machine) {
@@ -119,8 +126,8 @@ public final class DiskMachines {
     }
 
     /**
-     * Checks that a host's on-disk state machine is open during a query. Queries bypass the {@link TableMachine}
-     * wrapper, so the wrapper cannot check this itself.
+     * Checks that the on-disk state machine of {@code host} is open while a query runs. {@link TableMachine} makes this
+     * check for other calls, but never sees queries: they go directly to the in-memory state machine that it wraps.
      */
     public void onQuery(Host host) {
         TableMachine<?, ?> machine = machines.get(host);
@@ -130,8 +137,9 @@ public final class DiskMachines {
     }
 
     /**
-     * Checks that a member with an in-memory state machine has no checkpoint, which only an on-disk one could load.
-     * Called when a member has started or has received a snapshot.
+     * Reports a violation if the member on {@code host} has an in-memory state machine but its newest snapshot is a
+     * checkpoint. Only on-disk state machines can load checkpoints. Called when a member has started or has received a
+     * snapshot.
      */
     public void requireNoCheckpointOnHeap(int host) {
         if (runsOnHeap(host) && holdsCheckpoint(host)) {
@@ -147,8 +155,8 @@ public final class DiskMachines {
     }
 
     /**
-     * Checks that a host's on-disk state machine was closed. Called when its member has stopped, was closed or has
-     * failed to start.
+     * Checks that the member on {@code host} has closed its on-disk state machine. Called after the member has stopped,
+     * has been closed or has failed to start.
      */
     public void onStopped(Host host) {
         TableMachine<?, ?> machine = machines.get(host);
@@ -165,7 +173,10 @@ public final class DiskMachines {
         return name.endsWith(".snap");
     }
 
-    /** Tells whether the newest snapshot on a host is a checkpoint: a list of the files of an on-disk state machine. */
+    /**
+     * Tells whether the newest snapshot on {@code host} is a checkpoint, which is the kind of snapshot that an on-disk
+     * state machine takes. The snapshot file of a checkpoint lists the state machine's data files.
+     */
     public boolean holdsCheckpoint(int host) {
         SimDisk disk = processes.host(host).disk();
         return disk.durableNames(MemberFiles.SNAPSHOTS).stream()

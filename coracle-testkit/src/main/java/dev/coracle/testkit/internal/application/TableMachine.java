@@ -18,13 +18,14 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns a state machine on the heap into a {@link DiskStateMachine} by saving its state in {@link Tables}. Each start
- * of a member gets a new instance, which checks {@link Invariant#OPEN_BEFORE_USE}.
+ * Wraps an in-memory state machine as a {@link DiskStateMachine}, by saving the state to disk through {@link Tables}. A
+ * member gets a new wrapper each time it starts. The wrapper checks that the member uses it only while it is open
+ * ({@link Invariant#OPEN_BEFORE_USE}).
  */
 final class TableMachine<C, R extends @Nullable Object> implements DiskStateMachine<C, R> {
     /**
-     * The ways in which a state machine deliberately misuses the checkpoint API. All state machines of a cluster make
-     * the same mistake. Coracle must tolerate each of these mistakes on its own.
+     * The ways in which the simulated state machine deliberately misuses the checkpoint API. Coracle must tolerate any
+     * single one of these mistakes. Each simulated cluster picks one value for all its state machines.
      */
     enum Mistake {
         NONE,

@@ -3,16 +3,19 @@ package dev.coracle.testkit.internal.base;
 import java.util.BitSet;
 import java.util.function.Predicate;
 
-/** Removes as many numbers as possible from a set while a test keeps failing (Zeller's ddmin algorithm). */
+/**
+ * Shrinks the input of a failing test, using Zeller's ddmin algorithm. The input is a set of integers, such as the
+ * sequence numbers of injected faults. The algorithm removes as many elements as it can while the test still fails.
+ */
 public final class DeltaDebugging {
     private DeltaDebugging() {}
 
     /**
-     * Returns a small subset of {@code all} for which the test still fails.
+     * Returns a small subset of {@code all} with which a failing test still fails.
      *
-     * @param all a set for which the test fails
-     * @param fails tells whether the test fails for a subset; it may return false without testing once its budget is
-     *     used up
+     * @param all the complete input of the test, with which the test is known to fail
+     * @param fails runs the test with a subset of the input, and returns true if the test fails; to cut the search
+     *     short, this predicate may return false without running the test
      */
     public static BitSet minimize(BitSet all, Predicate<BitSet> fails) {
         BitSet least = (BitSet) all.clone();

@@ -4,7 +4,7 @@ import java.time.Duration;
 
 /** The durations that all simulated clusters share. */
 public final class Timing {
-    /** The length of a tick, unless a test sets another. */
+    /** The interval between two ticks of a member's Raft timer, unless a test configures a different interval. */
     public static final Duration TICK = Duration.ofMillis(10);
 
     /** The election timeout, which is ten ticks. */

@@ -27,9 +27,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RaftChecker {
     /**
-     * How many recent sets of voters are remembered for checking commits. During a membership change, this checker
-     * cannot tell exactly which set a leader used to commit. It may be the newest set that the checker has seen, the
-     * one before, or the one after.
+     * How many of the cluster's most recent voter sets this checker remembers, to check that a majority stores each
+     * committed entry. One set is not enough: during a membership change, the checker cannot tell in which of up to
+     * three consecutive voter sets the leader counted its majority.
      */
     private static final int CONFIGURATIONS = 3;
 
@@ -42,8 +42,9 @@ public final class RaftChecker {
     private final Map<String, Long> snapshots = new HashMap<>();
     private final ArrayDeque<Set<Long>> configurations = new ArrayDeque<>();
     /**
-     * The ids of the members whose data directories were copied. A copy may lack votes and entries that the original
-     * acknowledged. So once this set is not empty, the disks of different members are no longer compared.
+     * The ids of the members whose data directories a fault has copied. A member that runs on such a copy may lack
+     * votes and entries that it acknowledged earlier, which breaks Raft's guarantees. So once this set is not empty,
+     * the checker skips the checks of commits, of a new leader's log and of snapshot files.
      */
     private final Set<Long> copied = new HashSet<>();
 
@@ -57,15 +58,18 @@ public final class RaftChecker {
         this.violations = violations;
     }
 
-    /** Returns a member's durable log as it was last read, or null if the member has not run yet. */
+    /**
+     * Returns this checker's cached view of the log on a member's disk, without reading the disk again. Returns null if
+     * the member has never run.
+     */
     @Nullable
     DurableLog disk(long id) {
         return disks.get(id);
     }
 
     /**
-     * Records the initial voters of the cluster. With n such voters, each of their logs begins with n entries, which
-     * count as committed without replication.
+     * Records the initial voters of the cluster. If there are n initial voters, every initial voter starts with the
+     * same n log entries. The checker treats those entries as committed, although no leader replicated them.
      */
     public void onFirstVoters(Set<Long> voters) {
         if (configurations.isEmpty()) {
@@ -75,7 +79,10 @@ public final class RaftChecker {
         }
     }
 
-    /** Records the voters of a configuration, unless they are the same as the last ones. */
+    /**
+     * Adds {@code voters} to the recent voter sets that commits are checked against. Does nothing if the set is empty
+     * or equals the most recently added set.
+     */
     void onVoters(Set<Long> voters) {
         if (!voters.isEmpty() && !voters.equals(configurations.peekLast())) {
             configurations.addLast(voters);
@@ -86,17 +93,18 @@ public final class RaftChecker {
     }
 
     /**
-     * Records that a member's data directory was copied. This turns off the safety checks that would fail for a member
-     * that runs on an outdated copy.
+     * Records that a fault has copied the data directory of member {@code id}. The member may later run on the outdated
+     * copy, which breaks Raft's guarantees. So this call turns off the checks that rely on those guarantees.
      */
     public void onCopy(long id) {
         copied.add(id);
     }
 
     /**
-     * Checks that a member which has just started has recovered everything that was durable before.
+     * Checks that a member which has just started still has the term, vote and log entries that it had durably stored
+     * before the start.
      *
-     * @param incarnation the identity of the member's data directory
+     * @param incarnation a number that uniquely identifies the member's data directory
      */
     public void onRun(long id, long incarnation, SimDisk disk, Path directory, NodeView view) {
         Long known = incarnations.putIfAbsent(id, incarnation);
@@ -157,8 +165,9 @@ public final class RaftChecker {
                             + ", and its disk held " + before.currentTerm() + " and " + before.vote());
         }
         if (now.contradicts(before) && !isCommitted(before, now.baseIndex())) {
-            // The missing entries were uncommitted, and a snapshot from the leader replaced them, so no data was lost.
-            // The checker had not seen the snapshot, because it was not yet synced. It survived the restart anyway.
+            // The member's log differs from the log before the restart, but this is no violation. A snapshot from the
+            // leader replaced entries that were uncommitted. The checker reads only synced data, so it missed that
+            // snapshot, which was unsynced but happened to survive the restart.
             return;
         }
         for (long index = Math.max(before.baseIndex(), now.baseIndex()) + 1; index <= before.lastIndex(); index++) {
@@ -166,9 +175,9 @@ public final class RaftChecker {
                 continue;
             }
             if (!isCommitted(before, index) && now.term(index) > before.term(index)) {
-                // The missing entries were uncommitted, and a later leader overwrote them, so no data was lost. The
-                // checker had not seen the new entries, because they were not yet synced. They survived the restart
-                // anyway.
+                // The member's log differs from the log before the restart, but this is no violation. A later leader
+                // overwrote entries that were uncommitted. The checker reads only synced data, so it missed the new
+                // entries, which were unsynced but happened to survive the restart.
                 return;
             }
             violations.report(
@@ -201,7 +210,10 @@ public final class RaftChecker {
 
     /**
      * Checks that each snapshot file of member {@code id} has the same content as the files of the same name on other
-     * members. Skips the file names in {@code seen}, and adds the checked names to that set.
+     * members.
+     *
+     * @param seen the names of this member's files that were already checked; this method skips those files, and adds
+     *     the name of each file that it checks
      */
     public void onSnapshots(long id, SimDisk disk, Path directory, Set<String> seen) {
         if (!copied.isEmpty()) {
@@ -226,8 +238,9 @@ public final class RaftChecker {
     }
 
     /**
-     * Checks an outgoing message. It must not contradict the sender's earlier votes, and any vote or entry that it
-     * acknowledges must already be durable.
+     * Checks a Raft message that a member is sending. The message must not contradict the sender's earlier votes. If
+     * the message casts a vote or acknowledges log entries, the sender must already have stored that vote or those
+     * entries durably.
      */
     public void onSend(Message message) {
         if (copied.contains(message.from())) {
@@ -256,12 +269,13 @@ public final class RaftChecker {
     }
 
     /**
-     * Tells whether a member's log ends with an entry from a term after {@code term}. If so, the member may acknowledge
-     * entries to the old leader of {@code term} although a newer leader has since overwritten them.
+     * Tells whether a leader of a term after {@code term} has written to a member's log, and so may have overwritten
+     * entries. The checker then tolerates that the member sends the old leader of {@code term} a late acknowledgement
+     * of entries that are no longer on the member's disk.
      *
-     * <p>Such a late acknowledgement is safe. The newer leader lacked those entries, so this member did not vote for
-     * it. A majority of other members did, and has thereby left {@code term}. So the old leader cannot get a majority
-     * for the entries.
+     * <p>Such an acknowledgement is safe. The new leader lacked the overwritten entries, so it did not get this
+     * member's vote. A majority of other members elected the new leader, and those members now reject the old leader.
+     * So the old leader cannot commit the overwritten entries.
      */
     private static boolean isReplaced(DurableLog disk, long term) {
         return disk.term(disk.lastIndex()) > term;
@@ -288,25 +302,29 @@ public final class RaftChecker {
         return disk;
     }
 
-    /** Returns the cluster configuration that the leader had at the most recent commit. */
+    /** Returns the membership configuration that the leader had when it last advanced the cluster's commit index. */
     public ConfState committedBy() {
         return committedBy;
     }
 
-    /** Tells whether a member has durably stored its log up to an index. */
+    /** Tells whether member {@code id} has durably stored its log up to and including {@code index}. */
     public boolean hasStored(long id, long index) {
         DurableLog disk = refreshed(id);
         return disk != null && disk.lastIndex() >= index;
     }
 
-    /** Returns false if a member other than {@code id} is known to have been the leader of the term. */
+    /**
+     * Tells whether member {@code id} can have been the leader of {@code term}. Returns false only if this checker has
+     * seen a different member lead that term.
+     */
     public boolean mayHaveLed(long id, long term) {
         return leaders.getOrDefault(term, id) == id;
     }
 
     /**
-     * Checks that a leader is the only one of its term and has all committed entries. Returns true if this is the first
-     * call for that term.
+     * Called when member {@code id} is seen to be the leader of {@code term}. Checks that no other member has led that
+     * term, and that this leader has all committed entries. Returns true if no leader of that term had been seen
+     * before.
      */
     public boolean onLeader(long id, long term) {
         Long first = leaders.putIfAbsent(term, id);
@@ -343,9 +361,9 @@ public final class RaftChecker {
      * @param configuration the leader's current configuration; the commit may have happened under the previous one
      */
     public void onCommit(long id, long term, long index, ConfState configuration) {
-        // Record both sets of voters of a joint configuration. The checker does not know which recent set the leader
-        // used for this commit. So it computes the majority of each set, and demands only the smallest of these
-        // numbers.
+        // Remember the old and the new voters; both sets exist during a joint configuration. The checker cannot tell in
+        // which of the remembered voter sets the leader counted its majority for this commit. So the code below
+        // computes the size of a majority for each set, and requires only the smallest of these sizes.
         onVoters(new TreeSet<>(configuration.votersOutgoing()));
         onVoters(new TreeSet<>(configuration.voters()));
         if (index <= committedUpTo || configurations.isEmpty() || !copied.isEmpty()) {

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 public final class Operator {
     private static final int MIN_VOTERS = 3;
 
-    /** After this time, a requested membership change is assumed to have either happened or failed. */
+    /** How long after requesting a membership change the operator assumes that the change is no longer in progress. */
     private static final Duration CHANGE_LIMIT = Duration.ofSeconds(10);
 
     private final Cluster<?, ?> cluster;
@@ -31,26 +31,33 @@ public final class Operator {
     private final int firstHosts;
     private final List<HostRecord> hostRecords = new ArrayList<>();
 
-    /** For each unconfirmed request to remove or demote a voter, the time at which it was made. */
+    /** The start times of the requests to remove or demote voters for which the cluster has not reported success. */
     private final List<Duration> openReductions = new ArrayList<>();
 
-    /** The operator's notes on the member of one host. */
+    /** What the operator remembers about one host and the cluster member that runs there. */
     private static final class HostRecord {
-        /** The addresses that this member was configured with when it last started as a joining member. */
+        /**
+         * The addresses of the other hosts, as they were passed to this member the last time that it was started with
+         * the settings for joining an existing cluster.
+         */
         List<String> given = List.of();
 
         /**
-         * Whether this member must join the cluster when it starts, instead of being an initial member. True if it was
-         * added later, has left, or has lost its data.
+         * Whether this member must be started with the settings for joining an existing cluster, rather than as one of
+         * the cluster's initial members. True if the member was added later, has left the cluster, or has lost its
+         * data.
          */
         private boolean joins;
 
-        /** The id that this member had when it lost its disk, until the cluster has removed that id; otherwise 0. */
+        /**
+         * If this host's member has lost its disk, the member's old id, which still has to be removed from the cluster.
+         * 0 if no id awaits removal.
+         */
         private long lostId;
 
         /**
-         * Whether this member, after losing its disk, asks to replace its old id when it joins again. If false, the old
-         * id must be removed separately.
+         * Whether this member, when it rejoins after losing its disk, asks the cluster to remove its old id as part of
+         * the join request. If false, the operator must remove the old id with a separate request.
          */
         private boolean replaces;
 
@@ -60,7 +67,10 @@ public final class Operator {
          */
         private long damagedId;
 
-        /** Whether {@link Operator#repair} leaves this host down, because a new cluster has replaced its cluster. */
+        /**
+         * Whether this host belongs to a cluster that was given up and replaced by a new cluster.
+         * {@link Operator#repair} does not restart such a host.
+         */
         private boolean retired;
     }
 
@@ -82,7 +92,9 @@ public final class Operator {
         return raft == null ? List.of() : raft.members();
     }
 
-    /** Returns the leader's view of its own state, or null if there is no leader. */
+    /**
+     * Returns the Raft status of the current leader, such as its term and commit index, or null if there is no leader.
+     */
     @Nullable
     public NodeView leader() {
         int leader = cluster.leader();
@@ -90,7 +102,7 @@ public final class Operator {
         return node == null ? null : node.view();
     }
 
-    /** Returns the number of the host that has an address, or -1 if no host has it. */
+    /** Returns the index of the host whose address is {@code address}, or -1 if there is no such host. */
     public int hostOf(String address) {
         for (int i = 0; i < processes.hosts(); i++) {
             if (processes.address(i).equals(address)) {
@@ -100,7 +112,7 @@ public final class Operator {
         return -1;
     }
 
-    /** Tells whether a member runs on a host and the leader lists it as part of the cluster. */
+    /** Tells whether {@code host} runs a member that is in the leader's list of cluster members. */
     public boolean isMember(int host) {
         Raft<?, ?, ?> raft = cluster.member(host);
         return raft != null && members().stream().anyMatch(member -> member.id() == raft.id());
@@ -117,8 +129,9 @@ public final class Operator {
     private boolean isCaughtUp() {
         NodeView leader = leader();
         List<Member> members = members();
-        // A joint configuration does not count as caught up. It needs two majorities, so it may survive fewer failures
-        // than the number of members suggests.
+        // Also return false during a joint configuration, so that callers do not take the cluster for healthy. A joint
+        // configuration needs majorities of both the old and the new voters, so the cluster may survive fewer failures
+        // than its number of members suggests.
         if (leader == null || members.isEmpty() || leader.configuration().isJoint()) {
             return false;
         }
@@ -136,8 +149,8 @@ public final class Operator {
     }
 
     /**
-     * Tells whether the disk of a host's member is neither lost nor damaged. A member that has joined again under a new
-     * id counts as intact.
+     * Tells whether the member on {@code host} has an intact disk, that is, no fault has wiped or damaged the disk. A
+     * member that lost its disk counts as intact again once it has rejoined the cluster under a new id.
      */
     public boolean hasIntactDisk(int host) {
         HostRecord hostRecord = hostRecords.get(host);
@@ -155,9 +168,9 @@ public final class Operator {
     }
 
     /**
-     * Tells whether it is safe to remove or demote {@code count} voters. It is not safe while a disk is lost or
-     * damaged, or while an earlier removal or demotion may be in progress. In those cases, too few intact voters might
-     * remain ever to form a majority again.
+     * Tells whether it is safe to remove or demote {@code count} voters. At least three voters must remain. Also, no
+     * disk may be lost or damaged, and no earlier removal or demotion may still be in progress. Otherwise the cluster
+     * might be left with too few intact voters for a majority, and could never recover.
      */
     public boolean canLoseVoters(int count) {
         NodeView leader = leader();
@@ -170,9 +183,10 @@ public final class Operator {
     }
 
     /**
-     * Tells whether a fault may ask the cluster to remove or demote a voter. Returns false if any member's disk is
-     * damaged, because the cluster cannot see such damage while the member runs. Unreachable voters do not matter here:
-     * the cluster itself refuses the request if too few voters answer.
+     * Tells whether the simulation may ask the cluster to remove or demote a voter, without risking a permanent loss of
+     * the majority. Unreachable voters are no obstacle, because the cluster itself refuses the request if too few
+     * voters answer. A damaged disk is an obstacle, because the cluster cannot see the damage while the affected member
+     * runs.
      */
     public boolean mayAskForFewerVoters() {
         NodeView leader = leader();
@@ -182,8 +196,8 @@ public final class Operator {
     }
 
     /**
-     * Records a request that removes or demotes voters. It counts as in progress until {@code done} succeeds or a time
-     * limit passes.
+     * Records a request to remove or demote voters. The request counts as in progress until the future {@code done}
+     * completes successfully, or until {@code CHANGE_LIMIT} has passed.
      */
     public void onVoterReduction(CompletableFuture<?> done) {
         Duration since = processes.time();
@@ -203,29 +217,32 @@ public final class Operator {
     /** Records that member {@code id}, on the given host, has lost its disk. */
     public void onDiskLost(int host, long id) {
         hostRecords.get(host).lostId = id;
-        // If the cluster began with a single member, that founder must now restart as a joining member. With its
-        // original settings and an empty disk, it would create a second cluster. Fault.EMPTY_FOUNDER tests that
-        // mistake.
+        // If the cluster was founded by a single member, restart the affected host with the settings for joining. A
+        // founder that restarted with its original settings and an empty disk would create a second cluster.
+        // (Fault.EMPTY_FOUNDER makes that mistake on purpose.)
         hostRecords.get(host).joins |= firstHosts == 1;
     }
 
     /**
-     * Makes a member that lost its disk join under a new id at its next start. If {@code replaces} is true, its join
-     * request also asks the cluster to remove its old id.
+     * Arranges that the member on {@code host}, which has lost its disk, joins the cluster under a new id at its next
+     * start. If {@code replaces} is true, the join request also asks the cluster to remove the member's old id.
      */
     public void rejoinAtOnce(int host, boolean replaces) {
         hostRecords.get(host).joins = true;
         hostRecords.get(host).replaces = replaces;
     }
 
-    /** Records the id of the member whose disk is about to be damaged. An id of 0 records that no damage was done. */
+    /**
+     * Records that a fault is about to damage the disk of member {@code id} on {@code host}. Pass 0 as the id to clear
+     * the record if the fault did no damage after all.
+     */
     public void setDamagedId(int host, long id) {
         hostRecords.get(host).damagedId = id;
     }
 
     /**
-     * Records that the old cluster is given up, and that a new cluster starts on {@code host}. From now on,
-     * {@link #repair} does not restart the other existing hosts.
+     * Records that the current cluster is given up, and that a new cluster starts on {@code host}. From now on,
+     * {@link #repair} does not restart any other host that exists at the time of this call.
      */
     public void retireAllBut(int host) {
         for (int other = 0; other < hostRecords.size(); other++) {
@@ -247,8 +264,8 @@ public final class Operator {
             }
         }
         if (hostRecord.damagedId != 0 && cluster.startFailure(host) instanceof StorageException) {
-            // The member refused to start on its damaged disk. Do as its error message advises: remove it from the
-            // cluster, and let it join again with an empty directory.
+            // The member refused to start because its disk is damaged. Follow the advice in the error message: give the
+            // member an empty disk, and mark its id for removal from the cluster, so that the member can join again.
             onDiskLost(host, hostRecord.damagedId);
             hostRecord.damagedId = 0;
             processes.host(host).replaceDisk();
@@ -272,10 +289,10 @@ public final class Operator {
     }
 
     /**
-     * Tells whether the initial member on host {@code first} may need extra addresses when it restarts. An initial
-     * member is configured only with the addresses of the initial members, so it relies on later members to contact it.
-     * Returns true if some running later member was never given this host's current address. The two cannot find each
-     * other then without the operator's help.
+     * Tells whether the initial member on host {@code first} must be given the addresses of all hosts when it restarts.
+     * Normally an initial member is given only the addresses of the initial members, and waits to be contacted by
+     * members that joined later (joiners). Returns true if some running joiner was never given the current address of
+     * host {@code first}. Then neither that joiner nor the initial member was told the other's address.
      */
     private boolean isUnknownToAJoiner(int first) {
         return cluster.id(first) != 0
@@ -286,8 +303,8 @@ public final class Operator {
     }
 
     /**
-     * Restarts each host that is down with a probability of one half, and asks to remove members that have lost their
-     * disks.
+     * Restarts a random half of the hosts that are down, on average. Also asks the leader to remove from the cluster
+     * every member whose disk was lost.
      */
     public void restartSome(SplittableRandom random) {
         for (int host = 0; host < processes.hosts(); host++) {
@@ -299,8 +316,8 @@ public final class Operator {
     }
 
     /**
-     * Restarts all members that are down, removes those that have lost their disks, and asks the leader to end any
-     * joint configuration.
+     * Works towards a healthy cluster. Asks the leader to remove every member whose disk was lost, and to end any joint
+     * configuration. Then restarts the members that are down.
      */
     public void repair() {
         removeLost();
@@ -323,8 +340,8 @@ public final class Operator {
     }
 
     /**
-     * Asks the leader to remove the members that have lost their disks. After its removal, such a member may join again
-     * under a new id.
+     * Asks the leader to remove from the cluster every member whose disk was lost. Once a member has been removed, its
+     * host may join again under a new id.
      */
     private void removeLost() {
         for (HostRecord hostRecord : hostRecords) {

@@ -18,7 +18,7 @@ public final class DiskFaults {
         this.timer = timer;
     }
 
-    /** Injects a fault at a host, and returns whether it took place. */
+    /** Injects a disk fault into {@code host}. Returns true if the fault was injected, and false if it was skipped. */
     public boolean inject(Fault fault, int host, SplittableRandom random) {
         Host machine = processes.host(host);
         return switch (fault) {

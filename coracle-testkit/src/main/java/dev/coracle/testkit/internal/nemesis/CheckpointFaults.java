@@ -20,8 +20,8 @@ import java.util.Set;
 import java.util.SplittableRandom;
 
 /**
- * Injects faults into checkpoints, which are the snapshots of on-disk state machines. Each fault also makes a member
- * take or receive a checkpoint, so that there is one to disturb.
+ * Injects faults that disturb checkpoints, which are the snapshots of on-disk state machines. Where a fault needs a
+ * checkpoint in progress, this class also makes a member take or receive one.
  */
 public final class CheckpointFaults {
     public static final Set<Fault> ALL = EnumSet.range(Fault.FAILED_CHECKPOINT, Fault.NEW_LEADER_IN_TRANSFER);
@@ -52,7 +52,9 @@ public final class CheckpointFaults {
         this.timer = timer;
     }
 
-    /** Schedules a rolling upgrade to on-disk state machines, for the members that started with in-memory ones. */
+    /**
+     * Schedules a rolling upgrade: each member that runs an in-memory state machine is restarted with an on-disk one.
+     */
     void begin(SplittableRandom random) {
         within(8, random, () -> {
             machines.setStartsOnHeap(false);
@@ -138,8 +140,9 @@ public final class CheckpointFaults {
     }
 
     /**
-     * Transfers leadership to a third host or kills the leader, while {@code receiver} receives a snapshot. Sometimes
-     * it also kills the receiver just after it has stored its next snapshot.
+     * Forces a change of leader while the host {@code receiver} is receiving a snapshot. Either kills the leader, or
+     * transfers leadership to a host that is neither the leader nor the receiver. Half of the time, this method also
+     * arranges to kill the receiver as soon as the receiver has stored its next snapshot.
      */
     private void changeLeader(int receiver, SplittableRandom random) {
         int leader = cluster.leader();
@@ -171,7 +174,10 @@ public final class CheckpointFaults {
         });
     }
 
-    /** Makes a host take or receive a checkpoint, and runs {@code prepare} just before that to set up a fault. */
+    /**
+     * Makes the member on {@code host} take a checkpoint, or receive one from the leader, so that a fault can disturb
+     * the checkpoint. {@code prepare} sets up that fault, and runs just before the checkpoint is taken or received.
+     */
     private void amidCheckpoint(int host, SplittableRandom random, Runnable prepare) {
         if (host == cluster.leader() || random.nextInt(3) == 0) {
             prepare.run();
@@ -182,8 +188,9 @@ public final class CheckpointFaults {
     }
 
     /**
-     * Isolates a host while the leader commits entries and takes a snapshot. {@code atReturn} runs just before the host
-     * is reconnected.
+     * Makes {@code host} fall so far behind that it needs a snapshot from the leader. The host is cut off from the
+     * network while the leader commits entries and takes a snapshot. {@code atReturn} runs just before the host is
+     * reconnected.
      */
     private void leaveBehind(int host, SplittableRandom random, Runnable atReturn) {
         int leader = cluster.leader();
@@ -201,9 +208,9 @@ public final class CheckpointFaults {
     }
 
     /**
-     * Arranges for {@code action} to run in the middle of the disk's next work on a checkpoint. The next access to a
-     * checkpoint's files counts as disk operation 0, and all later disk operations count too. The action runs at the
-     * one with the number {@code operation}.
+     * Arranges for {@code action} to run while a member is writing or reading a checkpoint on {@code disk}. Disk
+     * operations on any file are numbered from 0, starting with the next access to a checkpoint file. The action runs
+     * at the disk operation whose number is {@code operation}.
      */
     private static void atOperation(SimDisk disk, int operation, Runnable action) {
         int[] count = {0};

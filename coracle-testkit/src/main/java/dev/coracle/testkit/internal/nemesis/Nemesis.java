@@ -42,9 +42,10 @@ public final class Nemesis {
             Fault.LOST_CHECKPOINT_FILE);
 
     /**
-     * On average, one in this many faults is followed by an {@link AvailabilityCheck}. After a hanging state machine, a
-     * hanging disk or a full disk, the rate is one in two instead. These faults are harder for the cluster to notice,
-     * because the broken member still answers messages.
+     * Sets how often an injected fault is followed by an {@link AvailabilityCheck}: once per this many faults, on
+     * average. Three faults are followed by a check half of the time instead: a hanging state machine, a hanging disk
+     * and a full disk. These three are harder for the cluster to notice, because the broken member still answers
+     * messages.
      */
     private static final int FAULTS_PER_TRIAL = 10;
 
@@ -71,14 +72,17 @@ public final class Nemesis {
     private final long meanPauseNanos;
     private final Map<Fault, Integer> done = new EnumMap<>(Fault.class);
 
-    /** The sequence numbers of the faults that were injected. */
+    /**
+     * Identifies the faults that were injected in this run. Bit n is set if the n-th randomly drawn fault, counting
+     * from 0, was injected rather than skipped.
+     */
     private final BitSet injectedNumbers = new BitSet();
 
     private int faultsDrawn;
 
     /**
-     * The random source of the current fault. Each fault has its own, so that leaving out one does not change the
-     * others.
+     * The random number generator for the fault that is being injected. Each fault gets its own generator, so that a
+     * replay which skips one fault does not change the random choices of the other faults.
      */
     private SplittableRandom faultRandom = new SplittableRandom(0);
 
@@ -116,7 +120,8 @@ public final class Nemesis {
                 .orElse(null);
         List<Fault> chosen = new ArrayList<>();
         for (Fault fault : allowed) {
-            // Each seed uses its own subset of the faults, so that the faults in the subset coincide more often.
+            // Enable only a random subset of the kinds of fault in this run. With fewer kinds, each enabled kind occurs
+            // more often, so a particular combination of them is more likely to overlap in time.
             if ((checkpoints != null || !CheckpointFaults.ALL.contains(fault)) && random.nextInt(3) > 0) {
                 chosen.add(fault);
             }
@@ -125,14 +130,14 @@ public final class Nemesis {
         meanPauseNanos = Timing.ELECTION_NANOS / 2 + random.nextLong(3 * Timing.ELECTION_NANOS);
     }
 
-    /** Returns how often each fault was injected. */
+    /** Returns, for each kind of fault, how many times it has been injected in this run. */
     public Map<Fault, Integer> done() {
         return done;
     }
 
     /**
-     * Returns the sequence numbers of the faults that were injected. A fault that was chosen but then skipped also has
-     * a number, which is not in this set.
+     * Identifies the faults that were injected in this run. Bit n of the result is set if the n-th randomly drawn
+     * fault, counting from 0, was injected rather than skipped.
      */
     public BitSet injectedNumbers() {
         return injectedNumbers;
@@ -156,7 +161,10 @@ public final class Nemesis {
         return faultRandom.nextInt(processes.hosts());
     }
 
-    /** Picks the host for a fault: the leader half of the time if there is one, and otherwise a random host. */
+    /**
+     * Picks the host that the next fault will hit. Half of the time this is the leader's host, if there is a leader.
+     * Otherwise it is a random host.
+     */
     private int victim() {
         int leader = cluster.leader();
         return leader >= 0 && faultRandom.nextBoolean() ? leader : anyHost();
@@ -184,12 +192,13 @@ public final class Nemesis {
     }
 
     /**
-     * Picks the next fault. The cluster is rarely healthy enough to survive the loss of a disk. So whenever it is, the
-     * faults that destroy a disk get an extra chance.
+     * Picks the kind of the next fault at random. Faults that destroy a disk are allowed only while the cluster is
+     * healthy enough to survive the loss, which is rare. To make up for that, this method favors those faults whenever
+     * they are allowed.
      */
     private Fault nextFault() {
-        // Often begin the run with a rolling upgrade. An upgrade completes only while all members answer, which is most
-        // likely before other faults have happened.
+        // In half of the runs that allow rolling upgrades, make an upgrade the first fault. An upgrade can complete
+        // only while all members are reachable, and later faults would often prevent that.
         if (faultsDrawn == 1 && faults.contains(Fault.MIXED_VERSIONS) && faultRandom.nextBoolean()) {
             return Fault.MIXED_VERSIONS;
         }
@@ -211,8 +220,8 @@ public final class Nemesis {
     }
 
     /**
-     * Tells whether an {@link AvailabilityCheck} is in progress. Do not repair faults during one, because the check
-     * would then pass too easily.
+     * Tells whether an {@link AvailabilityCheck} is in progress. Callers must not repair faults during such a check,
+     * because the check is meant to show that the cluster serves requests despite the faults.
      */
     public boolean isInTrial() {
         return timer.isHeld();
@@ -358,9 +367,10 @@ public final class Nemesis {
                 yield cluster.onMember(host, "Raft.snapshot/0", Raft::snapshot) && members.join(1);
             }
             case SECOND_CLUSTER -> {
-                // This fault moves the host, and starts a second, one-member cluster at its old address. If the host
-                // runs member 1, the second cluster sometimes uses the id 1 too. That looks as if the first cluster's
-                // founder had restarted without its data.
+                // This fault moves the host to a new address, and starts a second cluster with one member at the old
+                // address. If the moved host runs member 1, the founder of the original cluster, then the second
+                // cluster's member sometimes gets the id 1 too. To the original cluster, that looks as if its founder
+                // had restarted without any data.
                 boolean founder = cluster.id(host) == 1 && faultRandom.nextBoolean();
                 yield done.getOrDefault(fault, 0) < MAX_MOVES
                         && otherClusters.mayStart()
@@ -415,8 +425,8 @@ public final class Nemesis {
     }
 
     /**
-     * Moves a host to a new address, and starts another cluster at the old address. That cluster's only member has the
-     * id {@code founder}.
+     * Moves {@code host} to a new address, and starts a second cluster with one member at the host's old address.
+     * {@code founder} is the id for the member of the second cluster.
      */
     private void reuseAddress(int host, long founder) {
         String address = processes.address(host);
@@ -429,9 +439,9 @@ public final class Nemesis {
     }
 
     /**
-     * Requests a membership change, by running {@code change}, while {@code hosts} cannot store entries. To that end,
-     * each of these hosts first loses power, has its disk hang, or is isolated. If none of these faults took place,
-     * requests nothing and returns false.
+     * Tests a membership change while some members cannot store log entries. First injects a fault into each of
+     * {@code hosts}: a power cut, a hanging disk or network isolation. Then runs {@code change}, which requests the
+     * membership change. Returns false, without running {@code change}, if no fault could be injected.
      */
     private boolean changeWhileBroken(List<Integer> hosts, Runnable change) {
         List<Fault> causes = List.of(Fault.POWER, Fault.HANGING_DISK, Fault.ISOLATE);
@@ -446,8 +456,9 @@ public final class Nemesis {
     }
 
     /**
-     * Makes a host miss several membership changes and some commands. Then reconnects it, and cuts its power while it
-     * appends the missed entries.
+     * Leaves {@code host} with a partly written log append that contains membership changes. First blocks the host's
+     * incoming messages, so that the host misses several membership changes and some commands. Then reconnects the
+     * host, and cuts its power while it appends the missed entries.
      */
     private void tearAppend(int host, SplittableRandom faultRandom) {
         network.deafen(host);

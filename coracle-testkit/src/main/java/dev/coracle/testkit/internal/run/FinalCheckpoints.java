@@ -13,9 +13,9 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * After all faults have ended, checks that the leader can take a checkpoint and that no member keeps more than one.
- * First restarts the members that still have in-memory state machines, and those whose files may have undetected
- * damage.
+ * Checks, after all faults have ended, that the leader can take a checkpoint (a snapshot of an on-disk state machine)
+ * and that no member keeps more than one checkpoint. Before these checks, this class restarts each member that still
+ * has an in-memory state machine or whose files may have undetected damage.
  */
 final class FinalCheckpoints {
     private final Cluster<?, ?> cluster;
@@ -31,7 +31,8 @@ final class FinalCheckpoints {
     }
 
     void run() {
-        // Allow an extra minute, because an abandoned backup keeps its checkpoint for that long.
+        // Wait a minute longer than the usual recovery limit. If a client abandons a backup, the member keeps the
+        // checkpoint for that backup for one more minute.
         long untilNanos =
                 processes.time().plus(Timing.RECOVERY_LIMIT).plusMinutes(1).toNanos();
         machines.setStartsOnHeap(false);

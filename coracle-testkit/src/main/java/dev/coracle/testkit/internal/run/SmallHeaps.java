@@ -31,21 +31,28 @@ import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
 
 /**
- * Gives the members of a store small heaps, and checks {@link Invariant#STATE_FITS_HEAPS}.
+ * Gives the members of a store small JVM heaps, and checks that the stored data never outgrows those heaps
+ * ({@link Invariant#STATE_FITS_HEAPS}). A leader derives a <em>size limit</em> for the stored data from the smallest
+ * heap that it knows of.
  *
- * <p>During the faults a leader may not have heard of every heap, so the state is compared with the limit that the
- * leaders knew. Afterwards, that limit must be the one of the smallest heap.
+ * <p>While faults are injected, a leader may not have heard of every member's heap. So this class compares the size of
+ * the data with the size limit that the leaders actually used. After the faults, the leader must use the size limit of
+ * the cluster's smallest heap.
  *
- * <p>The store sets no bound for the writes that are under way while the leader changes: a new leader does not count its
- * predecessor's last entries, nor commands that its own process had proposed before. The check pauses for those.
+ * <p>The check pauses during a change of leader, because the store may then exceed its size limit by any amount. A new
+ * leader overlooks two kinds of pending writes: the previous leader's last log entries, and the commands that the new
+ * leader's own process proposed before the election.
  */
 final class SmallHeaps {
     private static final int MIN_HEAP_BYTES = 256 << 10;
 
-    /** The limit of a leader that knows no heap. It is far above any state, and does not overflow in sums. */
+    /**
+     * Stands for "no limit on the size of the stored data", as when a leader knows no member's heap size. The value is
+     * far above any real size, but small enough that adding to it does not overflow.
+     */
     private static final long UNLIMITED = Long.MAX_VALUE / 2;
 
-    /** The most that one command adds to the state. */
+    /** The most bytes that one command can add to the data in the store. */
     private static final long LARGEST_WRITE_BYTES =
             Footprint.ofEntry(16, FillOperations.MAX_VALUE_BYTES, false).on(heapOf(MIN_HEAP_BYTES));
 
@@ -56,25 +63,43 @@ final class SmallHeaps {
     private final BiConsumer<Integer, Runnable> writeNothing;
     private final Map<Host, Heap> heaps = new HashMap<>();
 
-    /** The estimated size of the newest state's keys, values and leases. */
+    /** The estimated heap memory that the store's keys, values and leases take after the latest applied command. */
     private long usedBytes;
 
-    /** The highest limit under which a command may have been accepted that is not applied yet. */
+    /**
+     * The limit that this class checks the size of the stored data against. Leaders may use different size limits over
+     * time. This is the highest limit under which a leader may have accepted a command that is still pending.
+     */
     private long limitBytes;
 
-    /** The highest limit of a leader since {@link #lowerLimit} has last sent its write. */
+    /**
+     * The highest limit on the size of the stored data that any leader has used since {@link #lowerLimit} last sent an
+     * empty write. When that write succeeds, {@code limitBytes} may drop as far as this value.
+     */
     private long recentLimitBytes;
 
-    /** The number of the only write that may lower the limit. An election skips one. */
+    /**
+     * A counter that lets {@code lowerLimit} ignore outdated replies to the empty writes that it sends. Each such
+     * write and each election increments the counter. A reply is used only if the counter has not changed since the
+     * write was sent.
+     */
     private int writes;
 
     private int elections;
     private Duration lastElection = Duration.ZERO;
 
-    /** Whether the leader may still lack entries of its predecessor, or have commands from before its election. */
+    /**
+     * Whether the leader was elected so recently that it may overlook pending writes from before its election. The size
+     * of the stored data is not checked while this is true.
+     */
     private boolean newLeader;
 
-    /** @param writeNothing sends a write that changes nothing through a host's member, and runs a callback on success */
+    /**
+     * Makes the members of {@code stores} start with small heaps, and begins to track the leaders' size limits.
+     *
+     * @param writeNothing sends an empty write through the member on the given host, and runs the given callback if the
+     *     write succeeds
+     */
     SmallHeaps(StoreCluster stores, SplittableRandom random, BiConsumer<Integer, Runnable> writeNothing) {
         this.stores = stores;
         this.random = random;
@@ -86,7 +111,10 @@ final class SmallHeaps {
         lowerLimit();
     }
 
-    /** Returns the heap for a member that starts on a host. One restart in four gets a larger heap. */
+    /**
+     * Chooses the heap size for a member that is starting on {@code host}. A restarted member keeps its previous heap
+     * size, except that one restart in four increases the size.
+     */
     private Heap nextHeap(Host host) {
         Heap before = heaps.get(host);
         if (before == null || random.nextInt(4) == 0) {
@@ -132,13 +160,18 @@ final class SmallHeaps {
     }
 
     /**
-     * Follows a leader that has learned of a smaller heap, or is no longer new. Once a later write has succeeded, all
-     * commands that passed under the higher limit are applied or lost. What they have added may stay and be overwritten.
+     * Periodically tightens {@code limitBytes}, the limit that the size of the stored data is checked against. That is
+     * needed after the leader has learned of a smaller heap, and after an election has suspended the check.
+     *
+     * <p>This method first sends an empty write. Once that write has succeeded, every command that was accepted under
+     * the old, higher limit has been applied or lost. The data from those commands may stay in the store and be
+     * overwritten, so {@code limitBytes} is not lowered below the current size of the data.
      */
     private void lowerLimit() {
         int leader = cluster.leader();
         noteLimits();
-        // Commands from before the election end within their timeout, by a clock that may be slow.
+        // After an election, wait until all commands proposed before the election have finished or timed out. Wait one
+        // step longer than the request timeout, because a member's clock may run slow.
         Duration earliest = lastElection.plus(Timing.REQUEST_TIMEOUT).plus(RunSteps.STEP);
         if (leader >= 0
                 && cluster.member(leader) != null
@@ -158,17 +191,23 @@ final class SmallHeaps {
         processes.after(RunSteps.STEP, this::lowerLimit);
     }
 
-    /** Checks the state after a command, when the first member has applied it. */
+    /**
+     * Checks that {@code command} has not made the stored data grow too far beyond its size limit. Called once per
+     * command, by whichever member applies the command first.
+     */
     void onApplied(Request command, State state) {
         long before = usedBytes;
         usedBytes = state.live().on(heapOf(MIN_HEAP_BYTES));
         noteLimits();
         if (command instanceof Request.Begin) {
-            // A restored cluster begins with a state that other heaps have allowed.
+            // A cluster that was restored from a backup begins with the backup's data. The original cluster may have
+            // had larger heaps, so that data may exceed the current size limit without being a violation.
             limitBytes = Math.max(limitBytes, usedBytes);
         }
-        // Just below the limit, writes under way have 2/32 of the heap, which is 2/7 of the limit. Each counts three
-        // times its size, and the last one that is accepted does not count.
+        // Concurrent writes may legally push the stored data over its size limit. Compute by how many bytes. When the
+        // data is just below the limit, the leader still has a budget of 2/32 of the heap for pending writes. The limit
+        // is 7/32 of the heap, so the budget is 2/7 of the limit. The leader charges each write three times its size,
+        // hence the division by 3. The leader may also accept one last write beyond the budget.
         long slack = limitBytes / 7 * 2 / 3 + LARGEST_WRITE_BYTES;
         if (usedBytes > before && usedBytes > limitBytes + slack) {
             processes.violated(
@@ -188,7 +227,8 @@ final class SmallHeaps {
                 .mapToLong(host -> heaps.getOrDefault(host, Heap.UNKNOWN).maxBytes())
                 .min()
                 .orElseThrow();
-        // In a heap this small, the state gets a quarter, of which 1/32 of the heap is left to the history.
+        // Compute the size limit for keys, values and leases that the leader should use. With heaps this small, the
+        // store may use a quarter of the heap, minus 1/32 of the heap that is reserved for the history of changes.
         long expected = smallest / 4 - smallest / 32;
         RunSteps.require(
                 Invariant.STATE_FITS_HEAPS,
@@ -206,7 +246,8 @@ final class SmallHeaps {
                 .connect(client ->
                         client.addresses(members.stream().map(Member::address).toList()));
         store.setLimits(StoreLimits.DEFAULTS);
-        // If growth is never refused, onApplied ends this loop.
+        // Write until the store reports that it is full. If a faulty store accepts writes for ever, the size check in
+        // onApplied reports a violation, which ends this loop.
         int round = 0;
         while (succeeds(putMany(store, round))) {
             round++;
@@ -222,14 +263,20 @@ final class SmallHeaps {
         process.host().kill();
     }
 
-    /** Sends more at once than a nearly full heap has room for, so that the leader must hold some of it back. */
+    /**
+     * Sends eight large writes at once. Together they need more memory than a nearly full store has left, which forces
+     * the leader to delay some of the writes.
+     */
     private static CompletableFuture<?> putMany(Store store, int round) {
         return CompletableFuture.allOf(IntStream.range(0, 8)
                 .mapToObj(i -> store.keys().put(FillOperations.put(round + "-" + i, FillOperations.MAX_VALUE_BYTES)))
                 .toArray(CompletableFuture<?>[]::new));
     }
 
-    /** Waits for a write, and returns false if it is refused because the store is full. It must not fail otherwise. */
+    /**
+     * Waits for a write. Returns true if the write succeeded, and false if the store refused it for being full. Any
+     * other failure is reported as a violation.
+     */
     private boolean succeeds(CompletableFuture<?> write) {
         CompletableFuture<Optional<Throwable>> outcome =
                 write.handle((result, failure) -> Optional.ofNullable(failure));

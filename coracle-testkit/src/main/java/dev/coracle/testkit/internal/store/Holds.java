@@ -17,8 +17,10 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Tracks each acquisition of a lock (a {@link Hold}) while its key is in the store, and checks mutual exclusion. For
- * each lock it also simulates a protected resource, which refuses a fencing token lower than one that it has seen.
+ * Checks that the store's distributed locks give mutual exclusion. This class tracks each acquisition of a lock (a
+ * {@link Hold}) for as long as the store contains the key that represents the acquisition. For each lock, this class
+ * also simulates a resource that the lock protects. The resource refuses a write whose fencing token is lower than the
+ * token of an earlier write.
  */
 final class Holds {
     /**
@@ -41,17 +43,27 @@ final class Holds {
         }
     }
 
-    /** A lease's latest grant or renewal: its log index, and the time at which this class first saw it applied. */
+    /**
+     * The latest grant or renewal of a lease.
+     *
+     * @param index the log index of the command that granted or renewed the lease
+     * @param appliedNanos the time at which {@code Holds} first saw that this command had been applied
+     */
     private record Renewal(long index, long appliedNanos) {}
 
-    /** The earliest time at which a lease may expire, and the log index of the renewal that set this time. */
+    /**
+     * The earliest time at which the cluster is allowed to expire a lease.
+     *
+     * @param index the log index of the renewal from which the time was computed
+     * @param nanos the earliest allowed time of expiry
+     */
     private record End(long index, long nanos) {}
 
     private final UserContext context;
 
     /**
-     * Whether mutual exclusion is checked. False in runs in which clocks jump and clients delete each other's lock
-     * keys.
+     * Whether to check that each lock has at most one holder at a time. False if the simulated run injects faults that
+     * are allowed to break this rule: clock jumps, and clients that delete each other's lock keys.
      */
     private final boolean exclusive;
 
@@ -61,15 +73,17 @@ final class Holds {
     private final Map<String, AcquiredHold> lastWriters = new HashMap<>();
 
     /**
-     * The keys written since the cluster was created or last restored. They tell the current cluster's lock holders
-     * from those of an earlier cluster. Mutual exclusion is checked only for holders whose keys are in this set.
-     * Fencing tokens are checked for all holders.
+     * The store keys that were written since the cluster was created or last restored from a backup. A lock holder
+     * whose key is not in this set acquired its lock before the restore. Such a holder is exempt from the check of
+     * mutual exclusion, but not from the check of fencing tokens.
      */
     private final Set<ByteString> ownKeys = new HashSet<>();
 
     private final Map<Long, Renewal> renewals = new HashMap<>();
 
-    /** By lease id, the earliest time at which each renewed lease may end. */
+    /**
+     * Maps the id of each lease that was ever renewed to the earliest time at which the cluster may expire the lease.
+     */
     private final Map<Long, End> earliestEnds = new HashMap<>();
 
     private long highestToken;
@@ -110,10 +124,10 @@ final class Holds {
     }
 
     /**
-     * Simulates a holder's write to the resource that its lock protects, and checks that fencing tokens rise. The
-     * resource remembers its last writer. It refuses any other holder whose token is not higher. Such a refusal is
-     * correct if {@code held} has lost the lock and the last writer acquired it afterwards. If that cannot be the case,
-     * the refusal is a violation.
+     * Simulates a write by the lock holder {@code held} to the resource that the lock protects, and checks that later
+     * holders get higher fencing tokens. The resource accepts the write if {@code held} was also the last writer, or
+     * has a higher token than the last writer. Otherwise the resource refuses the write. A refusal is legitimate only
+     * if {@code held} may have lost the lock to the last writer. Any other refusal is reported as a violation.
      */
     void write(AcquiredHold held) {
         AcquiredHold last = lastWriters.get(held.lock);
@@ -133,8 +147,8 @@ final class Holds {
     }
 
     /**
-     * Called when a key is deleted. If it is a lock's key, checks that its holder no longer believes that it has the
-     * lock, because the next waiter may get the lock at once.
+     * Called when a key is deleted from the store. If the key represented an acquired lock, checks that the holder
+     * already considers the lock lost. The holder must know by now, because the next waiter may get the lock at once.
      */
     void onDeleted(ByteString key) {
         AcquiredHold held = byKey.remove(key);
@@ -144,8 +158,8 @@ final class Holds {
     }
 
     /**
-     * Checks that no holder still believes that it has its lock once its lease could have expired, even if the cluster
-     * has not revoked the lease yet.
+     * Checks that each lock holder considers its lock lost as soon as the lock's lease could have expired. This is
+     * required even if the cluster has not revoked the lease yet.
      */
     void checkLeases(State state, Duration ttl) {
         for (AcquiredHold held : byKey.values()) {
@@ -162,16 +176,17 @@ final class Holds {
     }
 
     /**
-     * Checks that the cluster does not expire a lease until a full TTL after its last renewal, even if no lock uses the
-     * lease.
+     * Checks that the cluster never expires a lease early: a full TTL must have passed since the lease was last
+     * renewed. The check covers all renewed leases, including those that no lock uses.
      */
     void checkExpiry(Request command, State state) {
         Map<Long, LeaseState> leases = state.leases();
         if (command instanceof Request.Renew renew && leases.containsKey(renew.id())) {
             LeaseState lease = state.lease(renew.id());
             long endNanos = context.nowNanos() + Users.Rules.shortestNanos(Duration.ofMillis(lease.ttlMillis()));
-            // Ignore a renewal that was seen before, as its log index shows. A cluster that was restored to an older
-            // state applies old renewals again. Those repeats must not postpone the time at which the lease may expire.
+            // Record the new expiry time only if this renewal has a higher log index than the last recorded renewal. A
+            // cluster that was restored to an older state applies old renewals a second time, and such a repeat must
+            // not postpone the recorded expiry time.
             earliestEnds.merge(
                     renew.id(), new End(lease.stamp(), endNanos), (old, next) -> next.index > old.index ? next : old);
         } else if (command instanceof Request.Age age && exclusive) {
@@ -188,16 +203,17 @@ final class Holds {
     }
 
     /**
-     * Records that the cluster was restored to an older state at the wall-clock time {@code calendarMillis}. The
-     * restored cluster's fencing tokens start from that time, in microseconds. If an earlier token was already that
-     * high, this class stops checking that tokens rise.
+     * Records that the cluster was restored to an older state at the wall-clock time {@code calendarMillis}. A restored
+     * cluster uses the time of the restore, in microseconds, as the starting value of its fencing tokens. If a token
+     * from before the restore had already reached that value, tokens may legitimately fall. This class then stops
+     * checking that tokens rise.
      */
     void onNewCluster(long calendarMillis) {
         ownKeys.clear();
         calendarWentBack |= calendarMillis * 1000 <= highestToken;
     }
 
-    /** Returns the lock keys that are still in the store although their holders' processes have ended. */
+    /** Returns the keys of the locks that dead processes acquired and that the store has not deleted yet. */
     List<String> keysOfDead(Keyspace keys) {
         return byKey.values().stream()
                 .filter(held -> held.user.process.hasEnded() && keys.get(held.key()) != null)

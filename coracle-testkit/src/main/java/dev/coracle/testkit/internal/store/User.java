@@ -8,19 +8,21 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
 /**
- * One application thread during one operation on the store. Its methods make blocking calls, and check that each ends
- * in time.
+ * Represents a simulated application thread while the thread performs one operation on the store. The thread makes its
+ * blocking calls to the store through this class, which checks that each call ends within its time limit.
  */
 final class User {
     /** A practically infinite time limit, for calls that may block until all faults have ended. */
     static final Duration UNLIMITED = Duration.ofDays(1);
 
-    /** One random operation of an application thread, which may consist of several calls of the store. */
+    /**
+     * A randomized action that a simulated application thread performs. It may make several calls to the store's API.
+     */
     interface Operation {
         void run(User user, SplittableRandom random) throws InterruptedException;
     }
 
-    /** A blocking call of the store. */
+    /** A blocking call to the store's API. */
     interface Call<T> {
         T make() throws InterruptedException;
     }
@@ -30,8 +32,8 @@ final class User {
     final Journal journal;
 
     /**
-     * Identifies the cluster on which this operation began. Each restore to an older state creates a new cluster with a
-     * new {@link Generation}. This field keeps the old value if that happens during the operation.
+     * Identifies the cluster on which this thread's operation began. Restoring the store to an older state creates a
+     * new cluster with a new {@link Generation}. A restore during the operation does not change this field.
      */
     final Generation generation;
 
@@ -61,8 +63,8 @@ final class User {
     }
 
     /**
-     * Makes a call that needs an answer from the cluster, and checks that it ends within {@code timeouts} request
-     * timeouts.
+     * Makes a call that needs an answer from the cluster, and checks that the call ends in time. The time limit is the
+     * request timeout multiplied by {@code timeouts}.
      */
     <T> T request(String name, int timeouts, Call<T> call) throws InterruptedException {
         T result = call(name, requestTimeout.multipliedBy(timeouts), call);
@@ -86,8 +88,8 @@ final class User {
     }
 
     /**
-     * Records, for test coverage, that the API method {@code name} was called. Returns {@code result} unchanged. For
-     * calls that do not contact the cluster.
+     * Records, for test coverage, that the API method {@code name} was called, and returns {@code result} unchanged.
+     * Use this method to wrap API calls that do not contact the cluster and so need no time limit.
      */
     <T> T local(String name, T result) {
         process.note(name);

@@ -25,7 +25,9 @@ public final class Host {
     private @Nullable SimProcess process;
     private boolean powerIsOff;
 
-    /** The maximum extra delay of an occasional slow write to the disk; 0 while the disk is not slow. */
+    /**
+     * The maximum delay that the slow-disk fault adds to an occasional disk write; 0 while that fault is not active.
+     */
     private long slowDiskNanos;
 
     private long diskHangsUntilNanos;
@@ -41,7 +43,8 @@ public final class Host {
     private @Nullable Path torn;
 
     /**
-     * The maximum delay before each step of the thread that applies commands; 0 while the state machine is not slow.
+     * Simulates a slow state machine: the thread that applies commands waits a random time, up to this value, before
+     * each piece of work. 0 while the state machine is not slow.
      */
     private long slowMachineNanos;
 
@@ -60,7 +63,7 @@ public final class Host {
         return address;
     }
 
-    /** Gives this host a new address. Its process must have ended. */
+    /** Gives this host a new network address. Call this only while no process runs on the host. */
     void move(String newAddress) {
         address = newAddress;
     }
@@ -97,11 +100,11 @@ public final class Host {
     }
 
     /**
-     * Starts a process on this host, which must have none.
+     * Starts a process on this host. No other process may be running on the host.
      *
-     * @param afterTurn is called after each step of the process
-     * @param passTime runs the simulation until a condition holds; used when the test's own thread waits for the
-     *     process
+     * @param afterTurn is called each time a simulated thread of the new process has done a piece of work
+     * @param passTime runs the simulation until a given condition holds; the process calls it when the test's own
+     *     thread has to wait for the process
      */
     public SimProcess boot(
             SimulatedNetwork network, Consumer<SimProcess> afterTurn, Consumer<BooleanSupplier> passTime) {
@@ -114,7 +117,7 @@ public final class Host {
         return started;
     }
 
-    /** Cuts the power: the process ends, and a random part of the unsynced writes is lost. */
+    /** Cuts this host's power. The host's process ends, and the disk loses a random subset of its unsynced writes. */
     void crash() {
         endProcess();
         if (torn != null) {
@@ -127,10 +130,10 @@ public final class Host {
     }
 
     /**
-     * Finds where a power cut must strike to tear the last write to {@code file}. Returns the largest number of
-     * unsynced disk changes, oldest first, that can survive while the file still ends up incomplete. Dropping only the
-     * last change is not always enough, because that change may write zeros over zeros. So this method compares the
-     * file's contents.
+     * Computes how many of the disk's unsynced changes should survive a power cut, so that the last write to
+     * {@code file} is left incomplete. Changes survive oldest first. Returns the largest count for which the file's
+     * content differs from its fully written content. Simply dropping the last change would not always do, because that
+     * change may only write zeros over zeros.
      */
     private int longestIncompletePrefix(Path file) {
         int kept = disk.unsynced();
@@ -147,7 +150,7 @@ public final class Host {
         return copy.durableBytes(file, 0, Integer.MAX_VALUE);
     }
 
-    /** Kills the process. The host keeps running, so unsynced writes survive. */
+    /** Kills this host's process. Unlike a power cut, this does not lose the disk's unsynced writes. */
     public void kill() {
         endProcess();
         disk.kill();
@@ -161,7 +164,10 @@ public final class Host {
         }
     }
 
-    /** Cuts the power at a later disk operation, after {@code operation} more have succeeded. */
+    /**
+     * Schedules a power cut in the middle of disk activity. {@code operation} is the number of disk operations that
+     * still succeed; the power fails during the next one after those.
+     */
     public void losePowerAt(int operation) {
         int[] left = {operation};
         disk.setFault((kind, path) -> {
@@ -172,7 +178,10 @@ public final class Host {
         });
     }
 
-    /** Cuts the power during the next append to the log, so that the last sector of that append is lost. */
+    /**
+     * Schedules a power cut for the next append to the Raft log on this host. The cut leaves the append incomplete: the
+     * last disk sector that the append changes is lost.
+     */
     public void tearNextAppend() {
         disk.setFault((kind, path) -> {
             if (kind == SimDisk.Operation.SYNC && path.toString().endsWith(".wal")) {
@@ -186,14 +195,18 @@ public final class Host {
     }
 
     /**
-     * Tells whether the host has power. If the power is cut in the middle of an event, the process's code still runs to
-     * the end of that event, but must have no further effects.
+     * Tells whether this host has power. The simulation cannot stop a process in the middle of a simulated event, so
+     * after a power cut the process's code runs on to the end of the event. Callers use this method to keep that code
+     * from having any effect.
      */
     boolean hasPower() {
         return !powerIsOff;
     }
 
-    /** Called after each step of a process. If the power was cut during that step, crashes the host now. */
+    /**
+     * Completes a power cut that struck while the process {@code stepped} was running code: ends the process and
+     * crashes the disk. Called each time a simulated thread of the process has done a piece of work.
+     */
     void afterTurn(SimProcess stepped) {
         if (powerIsOff && stepped == process) {
             crash();
@@ -205,24 +218,33 @@ public final class Host {
         slowDiskNanos = nanos;
     }
 
-    /** Delays each step of the thread that applies commands by up to {@code nanos}. A value of 0 ends the delays. */
+    /**
+     * Simulates a slow state machine: the thread that applies commands will wait a random time of up to {@code nanos}
+     * before each piece of work. A value of 0 ends the delays.
+     */
     public void setSlowMachine(long nanos) {
         slowMachineNanos = nanos;
     }
 
-    /** Delays each step of the thread that writes snapshots by up to {@code nanos}. A value of 0 ends the delays. */
+    /**
+     * Simulates slow snapshots: the thread that writes snapshots will wait an extra random time of up to {@code nanos}
+     * before each piece of work. A value of 0 ends the extra delays.
+     */
     public void setSlowSnapshots(long nanos) {
         slowSnapshotNanos = nanos;
     }
 
-    /** Sets the maximum delay before each step of the snapshot-writing thread in normal operation, without a fault. */
+    /**
+     * Sets how slow snapshots are on this host when no fault is active. The thread that writes snapshots will wait a
+     * random time of up to {@code nanos} before each piece of work.
+     */
     public void setUsualSnapshotTime(long nanos) {
         usualSnapshotNanos = nanos;
     }
 
     /**
-     * Returns a random delay before the next step of the member's thread with this name, to simulate a slow disk or
-     * state machine.
+     * Returns a random time that the simulated thread named {@code agent} must wait before its next piece of work. The
+     * wait simulates the time that disk writes, snapshots or a slow state machine take.
      */
     long delayNanos(String agent) {
         long most = agent.equals("apply")
@@ -231,7 +253,9 @@ public final class Host {
         return agent.equals("storage") ? diskDelayNanos() : most == 0 ? 0 : random.nextLong(most);
     }
 
-    /** Tells whether the member's thread with this name is blocked, because the disk or the state machine hangs. */
+    /**
+     * Tells whether the simulated thread named {@code agent} is blocked by a hanging disk or a hanging state machine.
+     */
     boolean isStuck(String agent) {
         long now = events.nowNanos();
         return (now < diskHangsUntilNanos && agent.equals("storage"))
@@ -242,7 +266,10 @@ public final class Host {
         return applicationThrows;
     }
 
-    /** Makes the next command that a client sends through this host throw in the state machine of every member. */
+    /**
+     * Marks the next command that a client sends through this host as faulty. Every member's state machine will throw
+     * an exception when it applies that command.
+     */
     public void makeNextCommandThrow() {
         nextCommandThrows = true;
     }
@@ -253,7 +280,7 @@ public final class Host {
         return spoiled;
     }
 
-    /** Makes the next {@code count} checkpoints on this host throw. */
+    /** Makes this host's state machine throw an exception in its next {@code count} attempts to take a checkpoint. */
     public void failCheckpoints(int count) {
         failingCheckpoints = count;
     }
@@ -266,12 +293,12 @@ public final class Host {
         applicationThrows = value;
     }
 
-    /** Makes the state machine hang for {@code nanos} from now. A value of 0 ends a hang. */
+    /** Makes the state machine on this host hang for the next {@code nanos} nanoseconds. Pass 0 to end a hang. */
     public void hangMachine(long nanos) {
         machineHangsUntilNanos = events.nowNanos() + nanos;
     }
 
-    /** Makes the disk hang for {@code nanos} from now. A value of 0 ends a hang. */
+    /** Makes this host's disk hang for the next {@code nanos} nanoseconds. Pass 0 to end a hang. */
     public void hangDisk(long nanos) {
         diskHangsUntilNanos = events.nowNanos() + nanos;
     }
@@ -325,8 +352,8 @@ public final class Host {
         @Override
         public long nanoTime() {
             long passed = events.nowNanos() - sinceNanos;
-            // Apply the drift to fractions of a millisecond too. If it were applied only once per millisecond, a slow
-            // clock would jump backwards each time.
+            // Compute the drift within the current, incomplete millisecond too. If only whole milliseconds drifted, a
+            // clock that runs slow would jump backwards at the end of each millisecond.
             long withinMillisecond = passed % 1_000_000 * driftPartsPerMillion / 1_000_000;
             return baseNanos + passed + passed / 1_000_000 * driftPartsPerMillion + withinMillisecond;
         }
