@@ -33,18 +33,18 @@ public record SeedReport(
         long framesLost,
         Checkpoints checkpoints) {
     /**
-     * Counts of the checkpoints in a run. A checkpoint is the snapshot of an on-disk state machine.
+     * Counts of the checkpoints in a run. A checkpoint is a snapshot of an on-disk state machine.
      *
-     * @param taken the checkpoints that a state machine created
-     * @param sent the checkpoints that arrived at another member
-     * @param installed the checkpoints that replaced the state of a running member
-     * @param startedFrom the checkpoints from which a member started
+     * @param taken how many checkpoints the state machines created
+     * @param sent how many checkpoints were sent to another member and arrived there
+     * @param installed how many checkpoints replaced the state of a running member
+     * @param startedFrom how many times a member started from a checkpoint
      */
     public record Checkpoints(long taken, long sent, long installed, long startedFrom) {
         /** The counts of a run without checkpoints: all are zero. */
         public static final Checkpoints NONE = new Checkpoints(0, 0, 0, 0);
 
-        /** Returns the sums of these counts and those of {@code other}. */
+        /** Returns a new record in which each count is the sum of that count in this record and in {@code other}. */
         public Checkpoints plus(Checkpoints other) {
             return new Checkpoints(
                     taken + other.taken,

@@ -31,7 +31,7 @@ public interface Workload<C, R extends @Nullable Object, S extends StateMachine<
             @Nullable C command,
             @Nullable Function<? super S, ? extends R> query,
             Consistency consistency) {
-        /** Returns an action that proposes a command. The command also serves as the model's input. */
+        /** Returns an action that proposes a command. The linearizability model gets the same command as its input. */
         public static <C, R extends @Nullable Object, S> Action<C, R, S> command(C command) {
             return new Action<>(command, command, null, Consistency.LINEARIZABLE);
         }
@@ -42,20 +42,20 @@ public interface Workload<C, R extends @Nullable Object, S extends StateMachine<
             return new Action<>(input, null, query, Consistency.LINEARIZABLE);
         }
 
-        /** Returns a stale query, which sees whatever the member that is asked has applied so far. */
+        /** Returns a stale query. Such a query reads one member's current state, which may lack the latest commands. */
         public static <C, R extends @Nullable Object, S> Action<C, R, S> staleQuery(
                 Object input, Function<? super S, ? extends R> query) {
             return new Action<>(input, null, query, Consistency.STALE);
         }
     }
 
-    /** Creates an empty state machine. It is called each time that a member starts. */
+    /** Creates an empty state machine. The simulation calls this method each time that a member starts. */
     S newMachine();
 
     /** Returns the codec for commands. */
     Codec<C> commands();
 
-    /** Returns the codec for results. */
+    /** Returns the codec for the results that the state machine returns. */
     Codec<R> results();
 
     /** Returns the next action of a client. All random choices must come from {@code random}. */
@@ -67,8 +67,9 @@ public interface Workload<C, R extends @Nullable Object, S extends StateMachine<
     }
 
     /**
-     * Returns the model against which the clients' history is checked for linearizability. With null, the default, only
-     * the members' results and states are compared with each other.
+     * Returns the model against which the history of the clients' actions is checked for linearizability. The default
+     * is null, which turns that check off. The simulation then only compares the members' results and states with each
+     * other.
      */
     default @Nullable Model<?, Object, R> model() {
         return null;

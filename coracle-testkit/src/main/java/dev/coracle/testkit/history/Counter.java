@@ -1,11 +1,13 @@
 package dev.coracle.testkit.history;
 
 /**
- * The model of a counter that starts at 0. It has two operations, {@link #add} and {@link #read}. Each outputs the
- * counter's value after the operation, so an addition that was applied twice is noticed.
+ * The linearizability model of a counter that starts at 0. The counter has two operations, {@link #add} and
+ * {@link #read}. Both return the counter's value after the operation, so the checker notices an addition that was
+ * applied twice.
  *
- * <p>If a client retries an addition with the same session and sequence number, record that with {@link History#retry}.
- * The addition must then be applied exactly once if an attempt was answered, and at most once otherwise.
+ * <p>If a client retries an addition with the same session and sequence number, record the retry with
+ * {@link History#retry}. The checker then requires that the addition was applied exactly once if any attempt was
+ * answered, and at most once otherwise.
  */
 public final class Counter implements Model<Long, Counter.Input, Long> {
     /** An operation on a counter. */

@@ -29,15 +29,18 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LinearizabilityChecker {
     /**
-     * The default maximum number of search states for one partition of a history. That many take a few hundred
-     * megabytes.
+     * The default limit on the search for a linearization: how many search states the checker may visit for one
+     * partition of a history (see {@code Model.partition}). A search that reaches this limit uses a few hundred
+     * megabytes of memory.
      */
     public static final int CONFIGURATIONS = 1_000_000;
 
     private LinearizabilityChecker() {}
 
     /**
-     * Checks a history against a model, with the default limit of {@link #CONFIGURATIONS} search states per partition.
+     * Checks whether a history is linearizable with respect to a model. Each partition of the history (see
+     * {@code Model.partition}) is checked separately. The checker gives up on a partition after visiting
+     * {@link #CONFIGURATIONS} search states.
      */
     public static <S extends @Nullable Object, I, O extends @Nullable Object> CheckResult<I, O> check(
             Model<S, I, O> model, History<I, O> history) {
@@ -45,8 +48,10 @@ public final class LinearizabilityChecker {
     }
 
     /**
-     * Checks a history against a model, and gives up on a partition after {@code maxConfigurations} search states. If
-     * any partition is not linearizable, neither is the history, even if the checker gave up on other partitions.
+     * Checks whether a history is linearizable with respect to a model. Each partition of the history (see
+     * {@code Model.partition}) is checked separately. The checker gives up on a partition after visiting
+     * {@code maxConfigurations} search states. One non-linearizable partition makes the whole history non-linearizable,
+     * even if the checker gave up on other partitions.
      */
     public static <S extends @Nullable Object, I, O extends @Nullable Object> CheckResult<I, O> check(
             Model<S, I, O> model, History<I, O> history, int maxConfigurations) {

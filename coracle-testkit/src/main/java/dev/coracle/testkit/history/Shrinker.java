@@ -11,17 +11,18 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reduces a non-linearizable history to a small part that is still not linearizable (see {@link WrongPart}). It does so
- * by making operations <em>optional</em>: such an operation may take effect at any time after its call, or never. There
- * are three steps. The result of a step is kept only if a search proves that it has no linearization.
+ * Reduces a non-linearizable history to a small part that is still not linearizable, so that a person can understand
+ * the failure (see {@link WrongPart}). The main tool is to make an operation <em>optional</em>: it may then take effect
+ * at any time after its call, or never. There are three steps. The history that a step produces is kept only if a
+ * search proves that history non-linearizable.
  *
  * <ol>
  * <li>Cut off the end of the history. Operations that are in progress at the cut become optional.
- * <li>Cut off the beginning. The rest may start from any state that the history can have reached at the cut. Operations
- * that are in progress at the cut become optional, because the starting state may include them. A stale read is left
- * out if a state from before the cut explains its output.
+ * <li>Cut off the beginning. The remaining operations may start from any state that the model can have reached at the
+ * cut. Operations that are in progress at the cut become optional, because that state may already include their
+ * effects. A stale read is left out if it could have read its output from a state before the cut.
  * <li>Make operations optional, first many at a time and then one at a time. This cannot make a linearizable history
- * look wrong, because every valid order stays valid. Removing a write altogether could.
+ * look non-linearizable, because every valid order stays valid. Deleting a write would not be safe in this way.
  * </ol>
  */
 final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> {
@@ -32,19 +33,23 @@ final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> 
     private final Model<S, I, O> model;
     private final Search<S, I, O> whole;
     /**
-     * The maximum number of search states for testing whether one smaller candidate is still non-linearizable.
-     * Shrinking is not worth a much longer search than the one that checked the whole history.
+     * How many search states the shrinker may visit to test whether one reduced history is still non-linearizable. The
+     * limit grows with the cost of checking the whole history, because shrinking should not take much longer than that
+     * check did.
      */
     private final int configurationsPerTrial;
 
     private final long maxSteps;
     private long stepsLeft;
 
-    /** The search over the smallest part of the history that has been proved non-linearizable so far. */
+    /**
+     * The best result so far: the finished search for the smallest part of the history that has been proved
+     * non-linearizable. The search object also holds the operations of that part.
+     */
     private Search<S, I, O> proof;
     /**
-     * The time at which the reduced history begins. The states from which it can start already include the effects of
-     * all operations that ended by this time.
+     * The time at which the beginning of the history was cut off, or {@code Long.MIN_VALUE} if it was not cut.
+     * Operations that ended by this time count as already applied when the reduced history begins.
      */
     private long since = Long.MIN_VALUE;
 
@@ -68,9 +73,9 @@ final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> 
     private void endEarlier() {
         int last = whole.required.size() - 1;
         Configuration<S> furthest = whole.furthest();
-        // Find the shortest prefix that is not linearizable. The search of the whole history got stuck at some
-        // operation, so first try the prefix that ends there. That is usually the answer. If not, try longer prefixes
-        // by binary search.
+        // Find the shortest prefix of the history that is not linearizable. When the whole history was checked, there
+        // was a first operation that no valid order could include. The prefix that ends with that operation is usually
+        // the shortest one, so try it first. If it is not proved non-linearizable, binary-search the longer prefixes.
         int low = furthest == null ? 0 : furthest.rank;
         for (int end = low; low < last; end = (low + last) / 2) {
             Search<S, I, O> prefix = until(end, configurationsPerTrial);
@@ -84,8 +89,9 @@ final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> 
     }
 
     /**
-     * Returns a search over a prefix of the history. The prefix ends when the operation {@code whole.required.get(end)}
-     * returns. Operations that are still in progress at that time become optional.
+     * Creates a search for a linearization of a prefix of the history. The prefix ends at the time when the operation
+     * {@code whole.required.get(end)} returns. Operations that are still in progress at that time become optional: they
+     * may take effect or not.
      */
     private Search<S, I, O> until(int end, int configurations) {
         List<Effect<I, O>> options = Stream.concat(
@@ -96,9 +102,10 @@ final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> 
     }
 
     /**
-     * Drops as many operations as possible from the beginning of the history. The dropped operations can end in several
-     * states. The remaining operations must be non-linearizable from each of those end states. A first pass uses the
-     * end states that the previous search recorded. A second pass computes all possible end states.
+     * Shrinks the history by dropping as many operations as possible from its beginning. The dropped operations may
+     * leave the model in one of several states, depending on their order. A cut is accepted only if the remaining
+     * operations are non-linearizable from each such state. The first loop takes these states from the search that has
+     * already run. The later loops compute them with a new, exhaustive search.
      */
     private void beginLater() {
         Search<S, I, O> all = proof;
@@ -141,12 +148,13 @@ final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> 
     }
 
     /**
-     * Tries to drop the beginning of the history, up to and including the operation at index {@code before}. Returns
-     * true if the remaining operations are still not linearizable. They then become the smallest result so far.
+     * Tries to shrink the history by dropping its first operations, up to and including the one at index {@code before}
+     * of {@code all.required}. If the remaining operations are proved non-linearizable, keeps them as the smallest
+     * failing history so far, and returns true.
      *
-     * @param until every state that the dropped operations can have passed through; a remaining stale read may have
-     *     seen any of these states
-     * @param starts the states in which the dropped operations can have ended
+     * @param until every state that the model can have had during the dropped operations; a stale read among the
+     *     remaining operations may have seen any of these states
+     * @param starts every state that the model can have after the dropped operations
      */
     private boolean tryToBegin(Search<S, I, O> all, int before, Set<S> until, Set<S> starts) {
         long time = all.required.get(before).end;
@@ -174,7 +182,10 @@ final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> 
     }
 
     /**
-     * Tells whether a search proves these operations non-linearizable. If so, keeps them as the smallest result so far.
+     * Tests whether a reduced history is still non-linearizable. That history consists of the operations that must take
+     * effect ({@code required}) and those that may ({@code options}). It may begin in any model state in
+     * {@code starts}. If a search proves that no linearization exists, keeps the history as the smallest failing one so
+     * far, and returns true.
      */
     private boolean isWrong(List<Effect<I, O>> required, List<Effect<I, O>> options, Collection<S> starts) {
         if (required.isEmpty() || stepsLeft < 0) {
@@ -247,12 +258,14 @@ final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> 
     }
 
     /**
-     * Describes the longest valid order of operations that the search found, and why the next operation does not fit.
-     * Returns an empty list if the model rejects all starting states.
+     * Returns a sentence for the failure report. The sentence lists the longest valid order of operations that was
+     * found, and says why the next operation cannot follow. Returns an empty list if no order could even begin, because
+     * {@code Model.viable} rejects every state in which the reduced history may start.
      */
     private List<String> furthest() {
-        // The report should show the operation with the wrong output. But Model.onlyIn lets a search foresee that an
-        // order will fail, and abandon the order before reaching that operation. So search again without Model.onlyIn.
+        // The failure report should name the operation whose output is wrong. A search that uses the hint Model.onlyIn
+        // may never reach that operation, because the hint lets the search abandon hopeless orders early. So search
+        // again without the hint.
         Search<S, I, O> shown =
                 new Search<>(withoutHints(), proof.required, proof.options, proof.starts, configurationsPerTrial);
         if (shown.run() == Search.Ending.LIMITED) {

@@ -28,12 +28,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs an application's {@link DiskStateMachine}s, which need real files, in a temporary directory.
  *
- * <p>A storage engine writes different bytes in each run. If the simulation stored or sent those bytes, a seed would
- * not give the same timing twice. So the simulation sees only a wrapper that looks like an in-memory state machine.
+ * <p>A real storage engine writes different bytes in each run. If the simulation stored or sent those bytes, two runs
+ * with the same seed would differ in timing. So the simulation sees only a wrapper that looks like an in-memory state
+ * machine.
  *
- * <p>A snapshot of the wrapper holds just the number of applied commands and a digest of the state. The state itself is
- * saved in a real checkpoint directory. All members share one such directory for each number of applied commands; the
- * first member that needs it creates it. To restore a snapshot, the wrapper looks up the directory by that number.
+ * <p>A snapshot of the wrapper holds just a count of the applied commands, and a digest of the state. The state itself
+ * is saved in a real checkpoint directory. There is one such directory for each count, shared by all members. Whichever
+ * member first takes a snapshot at that count creates the directory. To restore a snapshot, the wrapper looks up the
+ * directory by the snapshot's count.
  */
 public final class RealFiles implements AutoCloseable {
     /** A checkpoint's directory, and the checksum that each of its files had when the checkpoint was taken. */
@@ -55,8 +57,8 @@ public final class RealFiles implements AutoCloseable {
     private int directories;
 
     /**
-     * Wraps an on-disk state machine so that its member sees an in-memory one. It is opened in {@code process}, and
-     * closed when that process ends.
+     * Wraps an on-disk state machine so that a member can use it like an in-memory state machine. {@code machine} is
+     * opened inside the simulated {@code process}, and is closed when that process ends.
      */
     public <C, R extends @Nullable Object> StateMachine<C, R> adapt(
             DiskStateMachine<C, R> machine, SimProcess process) {
@@ -66,7 +68,10 @@ public final class RealFiles implements AutoCloseable {
         return adapter;
     }
 
-    /** Deletes the temporary directory. All simulated processes must have ended. */
+    /**
+     * Deletes the temporary directory that holds the state machines' files. Call this only after all simulated
+     * processes have ended.
+     */
     @Override
     public void close() {
         try {
@@ -109,7 +114,7 @@ public final class RealFiles implements AutoCloseable {
     private final class Adapter<C, R extends @Nullable Object> implements StateMachine<C, R> {
         private final DiskStateMachine<C, R> machine;
 
-        /** The directory in which the machine is open; null while the machine is closed. */
+        /** The directory that holds the wrapped state machine's files; null while that state machine is closed. */
         private @Nullable Path directory;
 
         private Checkpoint origin = Checkpoint.EMPTY;
@@ -144,7 +149,8 @@ public final class RealFiles implements AutoCloseable {
                     new DataOutputStream(out).writeLong(digest);
                 };
             } catch (Exception e) {
-                // As in production, a failed checkpoint fails only the snapshot, and the member goes on.
+                // Instead of throwing here, return a snapshot that fails when it is written. As in production, a failed
+                // checkpoint then fails only this snapshot, and the member keeps running.
                 return out -> {
                     throw new IOException("the checkpoint after command " + pinned + " has failed: " + e, e);
                 };
@@ -180,7 +186,10 @@ public final class RealFiles implements AutoCloseable {
             }
         }
 
-        /** Closes the machine if it is open. Then opens it on a copy of {@code checkpoint}, unless that is null. */
+        /**
+         * Closes the wrapped state machine if it is open. If {@code checkpoint} is not null, then opens the state
+         * machine in a new directory that is a copy of the checkpoint.
+         */
         void switchTo(@Nullable Checkpoint checkpoint) {
             try {
                 Path old = directory;

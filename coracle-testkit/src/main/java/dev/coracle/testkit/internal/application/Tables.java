@@ -12,9 +12,9 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files of a simulated storage engine that works like an LSM store: immutable tables, and a manifest that lists
- * them and is overwritten in place. Nothing is synced. The newest table holds the whole state, but loading requires all
- * tables to be intact.
+ * Manages the files of a simulated storage engine that works like an LSM store. There are immutable table files, and
+ * one manifest file that lists the tables. The manifest is overwritten in place. No file is ever synced. The newest
+ * table holds the state machine's whole state, but loading fails unless all listed tables are intact.
  */
 public final class Tables {
     public static final String MANIFEST = "MANIFEST";
@@ -35,7 +35,10 @@ public final class Tables {
     private final Path directory;
     private final SplittableRandom random;
 
-    /** The checksums of the tables in use, by table number, with the oldest table first. */
+    /**
+     * Maps the number in the name of each table file to that file's checksum. Contains only the tables that the
+     * manifest lists, ordered from oldest to newest.
+     */
     private final Map<Integer, Integer> live = new LinkedHashMap<>();
 
     Tables(Disk disk, Path directory, SplittableRandom random) {
@@ -48,7 +51,10 @@ public final class Tables {
         return file.startsWith(TABLES + "/");
     }
 
-    /** Verifies all files and returns the saved state, or null if the directory is empty. */
+    /**
+     * Verifies the checksums of all table files, and returns the serialized state that the newest table holds. Returns
+     * null if the storage engine's directory is empty.
+     */
     byte @Nullable [] load() throws IOException {
         if (disk.list(directory).isEmpty()) {
             return null;
@@ -73,8 +79,9 @@ public final class Tables {
     }
 
     /**
-     * Writes the state to a new table file, and sometimes deletes the older ones. File names are reused on purpose, so
-     * that files with different contents often have the same name and size.
+     * Writes the state machine's serialized state to a new table file. If {@code mayCompact} is true, sometimes deletes
+     * all older table files. The names of deleted files are reused on purpose, so that files with different contents
+     * often have the same name and size.
      */
     void flush(byte[] state, boolean mayCompact) throws IOException {
         int number = 1;

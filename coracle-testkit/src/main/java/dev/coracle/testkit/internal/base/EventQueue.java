@@ -7,11 +7,12 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The scheduled events of a simulation, and its clock. Events run in the order of their times, and events with the same
- * time in the order in which they were scheduled.
+ * Holds the scheduled events of a simulation, and the simulated time. Events run in the order of their times. Events
+ * with the same time run in the order in which they were scheduled.
  *
- * <p>The queue is a binary heap in parallel arrays. The heap moves slot numbers instead of the actions themselves,
- * because each store of a reference costs a write barrier of the garbage collector.
+ * <p>The queue is a binary heap in parallel arrays. The {@code Runnable} of an event stays at one index of a separate
+ * array, and the heap moves only that index. Moving the {@code Runnable} would be slower, because each write of a
+ * reference costs a write barrier of the garbage collector.
  */
 public final class EventQueue {
     private static final int FIRST_CAPACITY = 256;
@@ -24,8 +25,9 @@ public final class EventQueue {
     private @Nullable Runnable[] actions = new Runnable[FIRST_CAPACITY];
 
     /**
-     * Tells where in {@link #actions} each event's action is stored: the event at heap position {@code i} has the
-     * action {@code actions[slots[i]]}. The elements from position {@code size} on list the free indexes of that array.
+     * Maps each event in the heap to its action: the event at heap position {@code i} has the action
+     * {@code actions[slots[i]]}. The rest of {@code slots}, from position {@code size} on, lists the indexes of
+     * {@link #actions} that are unused.
      */
     private int[] slots = IntStream.range(0, FIRST_CAPACITY).toArray();
 
@@ -48,7 +50,7 @@ public final class EventQueue {
         return happened;
     }
 
-    /** Tells whether the caller is running inside an event's action. */
+    /** Tells whether this queue is running an event right now, which means that the caller is part of that event. */
     public boolean isInEvent() {
         return inEvent;
     }
@@ -66,7 +68,8 @@ public final class EventQueue {
         int place = size++;
         int slot = slots[place];
         actions[slot] = action;
-        // Move the new event up the heap, but not past an event with the same time: that one was scheduled first.
+        // Move the new event up the heap. Stop below an event with the same time, because events with equal times must
+        // run in the order in which they were scheduled.
         while (place > 0 && times[(place - 1) / 2] > time) {
             move((place - 1) / 2, place);
             place = (place - 1) / 2;
@@ -75,8 +78,8 @@ public final class EventQueue {
     }
 
     /**
-     * Runs the next event if it is due by {@code untilNanos}. Otherwise advances the time to {@code untilNanos} and
-     * returns false.
+     * Runs the earliest event and returns true, if that event is due at or before {@code untilNanos}. Otherwise
+     * advances the simulated time to {@code untilNanos} and returns false.
      */
     public boolean next(long untilNanos) {
         Runnable action = actions[slots[0]];

@@ -3,8 +3,8 @@ package dev.coracle.testkit.internal.base;
 import dev.coracle.testkit.Invariant;
 
 /**
- * Receives the violations that a check finds. It records them instead of throwing, because futures and callbacks would
- * swallow an exception.
+ * Receives the invariant violations that checks find. A check reports a violation here instead of throwing it, because
+ * checks often run in futures and callbacks, which would swallow the exception.
  */
 public interface ViolationSink {
     void report(Invariant invariant, String text);

@@ -16,14 +16,17 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Simulates an operator who deals with a command that throws in {@code apply}. When a member stops for that reason, all
- * members that start later are configured to skip the command's log entry. This class also checks
- * {@link Invariant#SKIPPED_ONCE}.
+ * Simulates an operator who configures members to skip a command that throws in the state machine's {@code apply}. Once
+ * such a command has stopped a member, members that start later are told to skip the command's log entry. This class
+ * also checks that a skipped command is not applied after all ({@link Invariant#SKIPPED_ONCE}).
  */
 public final class SkipSettings {
     private static final Pattern ADVICE = Pattern.compile("skipEntry set to \"(\\p{XDigit}+):(\\d+)\"");
 
-    /** Thrown by {@code apply} for a command of {@link Fault#THROWING_COMMAND}. */
+    /**
+     * The exception that a state machine's {@code apply} throws on purpose, when it gets a command that was injected by
+     * {@link Fault#THROWING_COMMAND}.
+     */
     public static final class BadCommandException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
@@ -37,7 +40,10 @@ public final class SkipSettings {
     }
 
     private final ViolationSink violations;
-    /** For each command that has thrown in {@code apply}: its request number, mapped to the index of its log entry. */
+    /**
+     * The commands that have thrown in {@code apply}, and that members must therefore skip. The key is the number by
+     * which the simulation identifies the client's request. The value is the command's log index.
+     */
     private final Map<Integer, Long> indexes = new TreeMap<>();
     /** For each host, the log indexes that its member was configured to skip when it last started. */
     private final Map<Host, List<Long>> given = new HashMap<>();
@@ -53,9 +59,9 @@ public final class SkipSettings {
     }
 
     /**
-     * Configures a starting member to skip the log entries whose commands are known to throw. This is done only if the
-     * member's data directory already belongs to the cluster. A new member therefore skips nothing at first, and may
-     * stop at such an entry. It gets the setting when it restarts.
+     * Configures a starting member to skip the log entries whose commands are known to throw. A member whose data
+     * directory does not yet belong to the cluster is not configured. Such a new member may therefore stop at one of
+     * those entries. When the member restarts, it is configured like the others.
      */
     public void configure(Host host, RaftBuilder<?, ?, ?> builder) {
         byte[] file = host.disk().durableBytes(MemberFiles.DIRECTORY.resolve("cluster"), 0, Integer.MAX_VALUE);
@@ -66,7 +72,11 @@ public final class SkipSettings {
         given.put(host, skipped);
     }
 
-    /** Examines why a member stopped or failed to start, and returns whether the cause was a command that throws. */
+    /**
+     * Handles a member that has stopped or failed to start. Returns true if the cause was a command that threw in
+     * {@code apply}. In that case, also remembers the command's log index, so that members skip it from their next
+     * start on.
+     */
     public boolean onStop(Host host, String text, @Nullable Throwable cause) {
         if (!(cause instanceof BadCommandException bad)) {
             return false;

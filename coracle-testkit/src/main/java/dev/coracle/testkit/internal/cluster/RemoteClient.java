@@ -14,9 +14,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a {@link RaftClient} or {@link ClusterClient} in a process of its own. If several calls in a row fail, all
- * members may have moved to addresses that the client does not know. The client is then replaced by a new one that is
- * given the current addresses.
+ * Holds a {@link RaftClient} or {@link ClusterClient} that runs in a simulated process of its own, and replaces that
+ * client when several of its calls in a row have failed. The failures may mean that all members have moved to addresses
+ * that the client does not know. The replacement client is given the members' current addresses.
  */
 public final class RemoteClient<T> {
     private static final int MAX_FAILURES = 4;
@@ -45,7 +45,10 @@ public final class RemoteClient<T> {
         return client;
     }
 
-    /** Watches a call, and discards the current client if too many calls in a row have failed. Returns {@code call}. */
+    /**
+     * Records whether {@code call} succeeds or fails. After too many failed calls in a row, the client is closed, and
+     * the next call uses a new client. Returns {@code call}.
+     */
     public <V extends @Nullable Object> CompletableFuture<V> track(CompletableFuture<V> call) {
         T asked = get();
         var unused = call.whenComplete((result, failure) -> {
@@ -62,9 +65,9 @@ public final class RemoteClient<T> {
     }
 
     /**
-     * Tells whether {@code result} could have come from a cluster that has no leader. A {@link ClusterClient} normally
-     * learns the cluster's id from its first result, but not from a result of this sort. So
-     * {@link #discardIfUnanswered} does not count such a result as an answer.
+     * Tells whether a {@link ClusterClient} could have received {@code result} while the cluster had no leader. Such a
+     * result does not tell the client the cluster's id, as other results do. After such a result,
+     * {@link #discardIfUnanswered} must therefore still treat the client as one that has never had an answer.
      */
     private static boolean mayBeWithoutLeader(@Nullable Object result) {
         if (result instanceof List<?> list) {
@@ -78,9 +81,9 @@ public final class RemoteClient<T> {
     }
 
     /**
-     * Closes the client if it has never had an answer. Call this before another cluster of the same name takes over an
-     * address. A client learns its cluster's id from the first answer, and until then cannot tell the two clusters
-     * apart.
+     * Closes the client if it has never received an answer from the cluster under test. Call this before a second
+     * cluster with the same name starts at a member's former address. A client learns its cluster's id from the first
+     * answer. Without that id, the client could mistake the second cluster for its own.
      */
     public void discardIfUnanswered() {
         if (!answered) {

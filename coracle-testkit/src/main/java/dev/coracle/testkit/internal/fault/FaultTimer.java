@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Schedules the delayed actions of faults, and their repairs. Between {@link #hold} and {@link #release} these are
- * postponed, so that nothing breaks and nothing is repaired.
+ * Schedules the delayed steps of faults, and the repairs of faults. A step or repair that falls due after {@link #hold}
+ * is postponed until {@link #release}, so that nothing breaks and nothing is repaired between the two calls.
  */
 public final class FaultTimer {
     /** The duration to give a fault that should last until it is explicitly repaired. */
@@ -34,7 +34,7 @@ public final class FaultTimer {
         });
     }
 
-    /** Schedules a delayed action of a fault. The action is dropped if fault injection has ended by then. */
+    /** Schedules a later step of a fault. The step is dropped if the run has stopped injecting faults by then. */
     public void unlessEnded(Duration delay, Runnable step) {
         after(delay, () -> {
             if (!ended) {
@@ -43,7 +43,7 @@ public final class FaultTimer {
         });
     }
 
-    /** Schedules the repair of a fault for a random time within six election timeouts. */
+    /** Schedules {@code repair}, which undoes a fault, to run after a random delay of up to six election timeouts. */
     public void repairLater(SplittableRandom random, Runnable repair) {
         after(Duration.ofNanos(random.nextLong(6 * Timing.ELECTION_NANOS)), repair);
     }

@@ -19,8 +19,8 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Destroys or damages data that a member has stored, but only when the {@link Operator} says that the cluster can
- * afford it.
+ * Injects the faults that destroy or damage a member's stored data. Before a fault that can lose committed entries,
+ * this class asks the simulated {@link Operator} whether the cluster can survive losing one member's data.
  */
 public final class DataLossFaults {
     private static final int MAX_POLLS = 100;
@@ -36,7 +36,8 @@ public final class DataLossFaults {
     }
 
     /**
-     * Replaces a member's disk by an empty one. Returns false, and does nothing, if the cluster cannot afford the loss.
+     * Crashes a member's host and replaces its disk by an empty one. Returns false, and does nothing, if the member is
+     * not running or if the cluster might not survive losing that member's data.
      */
     public boolean lose(int host) {
         Raft<?, ?, ?> raft = cluster.member(host);
@@ -49,7 +50,10 @@ public final class DataLossFaults {
         return true;
     }
 
-    /** Closes a member, so that its whole log is known to be durable, and then flips a bit in that log. */
+    /**
+     * Corrupts a member's Raft log by flipping one bit. The member is first shut down cleanly, so that its whole log is
+     * known to be durable.
+     */
     boolean rotLog(int host, SplittableRandom random) {
         if (!reserveForDamage(host)) {
             return false;
@@ -73,7 +77,7 @@ public final class DataLossFaults {
         return true;
     }
 
-    /** Flips a bit in a member's newest snapshot, either while the member runs or after killing it. */
+    /** Flips a bit in a member's newest snapshot file. In half of the cases, the member is killed first. */
     boolean rotSnapshot(int host, SplittableRandom random) {
         if (!reserveForDamage(host)) {
             return false;
@@ -95,8 +99,8 @@ public final class DataLossFaults {
     }
 
     /**
-     * Flips a bit in a file of a member's checkpoint, or removes the file. {@link #reserveForDamage} must have returned
-     * true.
+     * Damages one file of a member's checkpoint: deletes the file if {@code removes} is true, and otherwise flips a bit
+     * in it. Call this only after {@link #reserveForDamage} has returned true for the host.
      */
     void damageCheckpoint(int host, boolean removes, SplittableRandom random) {
         SimDisk disk = processes.host(host).disk();
@@ -110,8 +114,8 @@ public final class DataLossFaults {
     }
 
     /**
-     * Makes all reads of one file of a checkpoint fail. If later checkpoints share that file through hard links, reads
-     * of those fail too.
+     * Picks one file of a member's checkpoint, and makes every read of that file fail. Later checkpoints may contain
+     * hard links to the same file. Reads through those links fail too.
      */
     void failCheckpointReads(int host, SplittableRandom random) {
         SimDisk disk = processes.host(host).disk();
@@ -129,13 +133,16 @@ public final class DataLossFaults {
     private static Path anyCheckpointFile(SimDisk disk, SplittableRandom random) {
         Path path = MemberFiles.CHECKPOINTS;
         for (List<String> names = disk.durableNames(path); !names.isEmpty(); names = disk.durableNames(path)) {
-            // Prefer names that sort later, because they lead to the newest checkpoint and its data files.
+            // Descend into a random entry of this directory. Taking the larger of two random indexes favors names that
+            // sort last, which are those of the newest checkpoint and of its data files.
             path = path.resolve(names.get(Math.max(random.nextInt(names.size()), random.nextInt(names.size()))));
         }
         return path;
     }
 
-    /** Cuts a host's power, and flips a bit in the unused space after the end of its log. */
+    /**
+     * Cuts a host's power. Then flips a bit in the member's last log file, in the unused space after the last record.
+     */
     void rotTail(int host, SplittableRandom random) {
         SimDisk disk = processes.host(host).disk();
         processes.crash(host);
@@ -146,8 +153,9 @@ public final class DataLossFaults {
     }
 
     /**
-     * Returns whether the cluster can survive the loss of all data on a host. If so, records that the host's disk is
-     * about to be damaged, so that no other fault destroys a second disk.
+     * Asks for permission to damage the disk of a host. Returns true if a member runs there and the cluster can survive
+     * losing all of that member's data. The disk then counts as damaged, so that no other fault destroys a second disk
+     * at the same time.
      */
     boolean reserveForDamage(int host) {
         Raft<?, ?, ?> raft = cluster.member(host);

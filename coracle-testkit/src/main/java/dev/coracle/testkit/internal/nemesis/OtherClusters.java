@@ -25,17 +25,20 @@ import java.util.concurrent.CompletionException;
 import java.util.stream.IntStream;
 
 /**
- * Starts extra one-member clusters at addresses that the cluster under test has given up. Checks that they do not mix
- * with the cluster under test ({@link Invariant#CLUSTERS_APART}).
+ * Starts extra one-member clusters at network addresses that members of the cluster under test have moved away from.
+ * Checks that members and clients never mistake one cluster for another ({@link Invariant#CLUSTERS_APART}).
  */
 public final class OtherClusters {
-    /** The id of the only member of a second cluster that is unrelated to the cluster under test. */
+    /** The member id to use for an extra one-member cluster that is unrelated to the cluster under test. */
     public static final long UNRELATED_ID = 1_000_000;
 
     /**
-     * How often an extra cluster's only member is inspected, and restarted if it has stopped. The interval also serves
-     * as a deadline when that member imitates the creator of the cluster under test, restarted with an empty disk. Once
-     * a former peer contacts such a member, the member must stop within one interval.
+     * How often the simulation inspects the only member of an extra cluster, and restarts that member if it has
+     * stopped.
+     *
+     * <p>The interval is also a deadline in one scenario. There, the extra member poses as the member that created the
+     * cluster under test, restarted with an empty disk. The extra member must stop within one interval after a member
+     * of the cluster under test has contacted it.
      */
     private static final Duration CHECK_INTERVAL = Duration.ofNanos(2 * Timing.ELECTION_NANOS);
 
@@ -48,10 +51,10 @@ public final class OtherClusters {
     private boolean hasOtherKind;
 
     /**
-     * Creates an instance. No other cluster is started yet.
+     * Prepares to run extra clusters beside the cluster under test, but starts none yet.
      *
-     * @param kind whether the cluster under test runs a store or an application
-     * @param beforeReuse runs before another cluster takes over an address
+     * @param kind whether the cluster under test runs the key-value store or an application's own state machine
+     * @param beforeReuse is called each time before an extra cluster starts at a member's former address
      */
     public OtherClusters(Cluster<?, ?> cluster, ClusterKind kind, Runnable beforeReuse) {
         this.cluster = cluster;
@@ -62,41 +65,46 @@ public final class OtherClusters {
 
     /**
      * Tells whether an extra cluster may be started now. Returns false while a member of the cluster under test is
-     * starting. A member with an empty directory knows its cluster only by name, and the extra cluster has the same
-     * name. So the member could join the extra cluster without that being a bug.
+     * starting. If that member's data directory is empty, the member knows its cluster only by name, and the extra
+     * cluster has the same name. The member could then join the wrong cluster, and the simulation would report a
+     * violation although there is no bug.
      */
     boolean mayStart() {
         return IntStream.range(0, processes.hosts()).noneMatch(cluster::isStarting);
     }
 
     /**
-     * Starts a one-member cluster with an empty disk and the same name as the cluster under test. For a while, its
-     * member is restarted whenever it stops.
+     * Starts an extra cluster that has the same name as the cluster under test. The extra cluster's only member has the
+     * given id and address, and an empty disk. For a limited time, that member is restarted whenever it stops.
      */
     void start(long id, String address) {
         beforeReuse.run();
         Host host = processes.addOutsider(address);
-        // This member may imitate the creator of the cluster under test, restarted with an empty disk. It then creates
-        // a second cluster by mistake. When a former peer contacts it, the member compares the wall-clock creation
-        // times of the two clusters. Set the clock ahead, so that the second cluster is sure to be the younger one.
+        // Set the new host's clock ahead, so that the extra cluster is sure to look younger than the cluster under
+        // test. This matters when the new member has the id of the member that created the cluster under test. The new
+        // member then acts like that creator after a disk loss, and creates a second cluster by mistake. When a member
+        // of the cluster under test contacts it, the new member compares the creation times of the two clusters, and
+        // must stop.
         host.jumpClock(Duration.ofDays(1).toNanos());
         new Founder(id, host, kind).supervise(CHECKS);
     }
 
     /**
-     * Tells whether {@link #startOtherKind} may be called, which is allowed once per run. That method starts a cluster
-     * of the other kind. It also sends a client of that kind to the members' addresses, and expects a refusal. If an
-     * earlier call had already started such a cluster, the client might reach it and be served. The check would then
-     * report a false violation.
+     * Tells whether {@link #startOtherKind} may be called, which is allowed only once per run. That method starts an
+     * extra cluster of a different kind: a store if the cluster under test runs an application, and vice versa. It also
+     * checks that a client of the extra cluster's kind is refused at the addresses of the cluster under test. In a
+     * second call, that client might reach the first call's extra cluster and be served, which would be reported as a
+     * false violation.
      */
     boolean mayStartOtherKind() {
         return !hasOtherKind;
     }
 
     /**
-     * Starts a cluster of a different kind than the cluster under test. The two kinds are the key-value store and an
-     * application's own state machine. Checks that each of the two clusters refuses clients of the other kind, and that
-     * the cluster under test does not let a member of the other kind join.
+     * Checks that clusters of different kinds stay apart. A cluster's kind is either the key-value store or an
+     * application's own state machine. This method starts an extra cluster of the kind that the cluster under test is
+     * not. Each of the two clusters must refuse a client that expects the other kind. The cluster under test must also
+     * refuse a joining member of the other kind.
      */
     void startOtherKind(String address) {
         beforeReuse.run();
@@ -198,7 +206,10 @@ public final class OtherClusters {
         }
     }
 
-    /** The state machine of a cluster that has no clients. Any request that reaches it is a violation. */
+    /**
+     * The state machine of an extra cluster, which no client should ever use. It reports a violation if it receives a
+     * command or a query.
+     */
     private final class UnusedMachine implements QueryableStateMachine<byte[], byte[]> {
         private final String address;
 

@@ -27,14 +27,21 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ends a run with one drastic action on the recovered cluster: putting back an older copy of a directory, starting a
- * clone, rebuilding the cluster from a backup or from one survivor, or letting a member leave while others are down.
- * The workload's final queries then show that no acknowledged command was lost.
+ * Ends a run with one drastic scenario, after the cluster has recovered from the faults. The scenario is one of these:
+ *
+ * <ul>
+ * <li>A member restarts on an older copy of its data directory.
+ * <li>A second process starts on a copy of a member's data directory.
+ * <li>The cluster is rebuilt from a backup, or from one surviving member.
+ * <li>A member leaves while other members are down.
+ * </ul>
+ *
+ * <p>Afterwards, the workload's final queries check that no acknowledged command was lost.
  */
 final class FinalScenarios {
     /**
-     * Long enough for all members to connect to each other, and to record the identity of each other's data
-     * directories.
+     * A waiting time that is long enough for all members to connect to each other. On connecting, each member records
+     * the identity of the other's data directory, which later lets it detect a copy of that directory.
      */
     private static final Duration SETTLING_TIME = Duration.ofSeconds(3);
 
@@ -67,8 +74,8 @@ final class FinalScenarios {
         int chosen = members.get(random.nextInt(members.size()));
         int action = random.nextInt(6);
         if (members.size() == 1) {
-            // Skip actions 0 to 2, which start a member on a copied data directory. Only another member can detect that
-            // a directory is a copy, and this cluster has just one member.
+            // Avoid cases 0 to 2 of the switch below, which check that a member on a copied data directory is refused.
+            // Only another member can detect such a copy, and this cluster has just one member.
             action = 3 + action % 3;
         }
         int sound = withIntactDisk(chosen, members);
@@ -87,11 +94,12 @@ final class FinalScenarios {
     }
 
     /**
-     * Replaces the cluster by a new one-member cluster with an older state. That state comes from a backup, or from the
-     * disk of a member that missed the last writes.
+     * Replaces the cluster under test by a new one-member cluster that starts from outdated data. The data comes from a
+     * backup, or from the disk of a member that crashed and so missed the latest writes.
      *
-     * @param meanwhile lets time pass, during which the old cluster commits writes that the new one will lack
-     * @return the host of the new member, which is still starting
+     * @param meanwhile is called after the backup or the crash; it should let the old cluster commit more writes, which
+     *     the new cluster will lack
+     * @return the host of the new cluster's only member; that member has not finished starting yet
      */
     int replaceByOlderState(Runnable meanwhile) {
         List<Integer> members = members();
@@ -124,8 +132,8 @@ final class FinalScenarios {
     }
 
     /**
-     * Returns a host whose disk is undamaged, preferably {@code chosen}. With a damaged disk, a member would refuse to
-     * start because of the damage, and the scenario would not test what it is meant to test.
+     * Returns {@code chosen} if that host's disk is undamaged, and otherwise a host from {@code members} whose disk is
+     * undamaged. A member refuses to start on a damaged disk, which would hide the behavior that a scenario tests.
      */
     private int withIntactDisk(int chosen, List<Integer> members) {
         return operator.hasIntactDisk(chosen)
@@ -143,7 +151,10 @@ final class FinalScenarios {
         }
     }
 
-    /** Lets the operator repair the cluster until it is healthy, and fails if that takes too long. */
+    /**
+     * Lets the simulated operator repair the cluster until the cluster is healthy. Throws a violation if the repair
+     * takes too long.
+     */
     private void recover() {
         Duration end = processes.time().plus(Timing.RECOVERY_LIMIT);
         do {
@@ -197,7 +208,10 @@ final class FinalScenarios {
         }
     }
 
-    /** Takes a backup, crashes all hosts, and restores the backup on a new host. Returns the number of that host. */
+    /**
+     * Takes a backup from the member on {@code host}, crashes all hosts, and restores the backup on a newly added host.
+     * Returns the number that identifies the new host.
+     */
     private int restoreBackup(int host, Runnable meanwhile) throws IOException, StartException, StorageException {
         Raft<?, ?, ?> member = Objects.requireNonNull(cluster.member(host));
         ByteArrayOutputStream backup = new ByteArrayOutputStream();
@@ -232,9 +246,9 @@ final class FinalScenarios {
     }
 
     /**
-     * Cuts the power of all hosts, before a new cluster is started from one member's data. {@code copied} is that
-     * member's id. The data may be outdated, so this method first turns off the safety checks that outdated data would
-     * fail.
+     * Cuts the power of all hosts, in preparation for building a new cluster from the data of one member.
+     * {@code copied} is the id of that member. Its data may be outdated, so this method also turns off the Raft safety
+     * checks that a member with outdated data would fail.
      */
     private void loseAll(long copied) {
         cluster.raftChecker().onCopy(copied);
@@ -244,8 +258,9 @@ final class FinalScenarios {
     }
 
     /**
-     * Starts the first member of a new cluster. Checks that it remains the leader after one new member crashes while
-     * joining, and after another joins and leaves.
+     * Checks that a rebuilt one-member cluster survives membership changes. Starts the cluster's only member on host
+     * {@code first}. A second member then crashes while joining, and a third member joins and leaves. After each of
+     * these two events, the member on {@code first} must be able to lead.
      */
     private void exerciseNewCluster(int first) {
         BooleanSupplier leads = () -> cluster.leader() == first;
@@ -284,7 +299,9 @@ final class FinalScenarios {
     }
 
     /**
-     * Crashes as many voters as the cluster tolerates, asks another member to leave, and checks that a leader remains.
+     * Checks that a member does not leave while the cluster needs it for a majority. Crashes as many other voters as
+     * the cluster tolerates, and then asks the member on host {@code leaving} to leave. The cluster must still have a
+     * leader afterwards.
      */
     private void leaveWhileOthersAreDown(int leaving) {
         List<Member> voters = voters();

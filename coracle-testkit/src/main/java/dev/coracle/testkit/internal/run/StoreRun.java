@@ -42,25 +42,31 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the simulation of a store for one seed, with application threads ({@link Users}) that call it under faults.
- * Afterwards, all lock keys left by dead processes or abandoned calls must disappear. In some runs the cluster is then
- * restored to an older state once or twice, while the threads go on. The run ends with a {@link FailoverTrial}. If the seed is divisible by three, the members have
- * {@link SmallHeaps}.
+ * Simulates a cluster of the key-value store for one seed. The run has these phases:
+ *
+ * <ol>
+ * <li>Application threads ({@link Users}) call the store while faults are injected.
+ * <li>The faults end. All lock keys left by dead processes or abandoned calls must then disappear.
+ * <li>In some runs, the cluster is restored to an older state once or twice, while the threads keep calling it.
+ * <li>A {@link FailoverTrial} disables the leader, and checks that locks soon work again.
+ * </ol>
+ *
+ * <p>If the seed is divisible by three, the run also tests members that have little memory ({@link SmallHeaps}).
  */
 public final class StoreRun implements SeedRun {
     /**
-     * Decides whether existing clients are sure to accept a restored cluster. They accept it only if its term is higher
-     * than the old cluster's. A cluster's first term is its wall-clock start time in milliseconds, and each election
-     * raises the term. So the restored cluster must start at least this much later than the old one did, to make up for
-     * the old cluster's elections.
+     * How much later than the old cluster a restored cluster must start, so that existing clients are sure to accept
+     * the restored cluster. Clients accept it only if its term is higher than the old cluster's term. A cluster's first
+     * term is its wall-clock start time in milliseconds, and each election raises the term. This margin covers the
+     * terms that the old cluster has gained through elections.
      */
     private static final long CALENDAR_MARGIN_MILLIS = 1_000;
 
     private static final Duration FAULTY_TIME = Duration.ofSeconds(3);
 
     /**
-     * The lease TTLs, of which each run picks one. The shortest lasts about as long as a leader election, and the
-     * longest outlasts most faults.
+     * Each run picks one of these values as the TTL of its leases. The shortest TTL is about as long as a leader
+     * election, and the longest TTL outlasts most faults.
      */
     private static final List<Duration> TTLS =
             List.of(Duration.ofMillis(250), Duration.ofMillis(400), Duration.ofMillis(800));
@@ -85,7 +91,7 @@ public final class StoreRun implements SeedRun {
     private final Users users;
     private final StoreProcesses storeProcesses;
 
-    /** Null if the members state no heaps. */
+    /** Gives the members little heap memory, and checks that the store's data fits. Null in runs without that test. */
     private final @Nullable SmallHeaps smallHeaps;
 
     private final RunSteps steps;
@@ -96,9 +102,9 @@ public final class StoreRun implements SeedRun {
     private int operations;
 
     /**
-     * The highest wall-clock start time among the clusters of this run. The run compares it with a restored cluster's
-     * start time, to tell whether existing clients will accept that cluster. Each start time is read from the clock of
-     * the host that created or restored the cluster.
+     * The wall-clock time at which the original cluster was created, or at which a later cluster was restored,
+     * whichever is highest. Existing clients may refuse the next restored cluster unless it starts well after this
+     * time. Each of these times is read from the clock of the host that created or restored the cluster.
      */
     private long beginningMillis;
 
@@ -111,7 +117,8 @@ public final class StoreRun implements SeedRun {
         int snapshotEntries = 30 + random.nextInt(200);
         int heartbeatTicks = 2 + random.nextInt(2);
         int catchUpEntries = random.nextInt(50);
-        // In a quarter of the runs, clocks jump and clients delete each other's lock keys.
+        // A quarter of the runs may take locks away from their holders: clocks jump, and clients delete each other's
+        // lock keys.
         boolean breaksLeases = random.nextInt(4) == 0;
         boolean statesHeaps = seed % 3 == 0;
         processes = new Processes(random.nextLong());
@@ -215,15 +222,17 @@ public final class StoreRun implements SeedRun {
     }
 
     /**
-     * Stops the application threads and kills one client process. Then checks that the cluster recovers, that all calls
-     * end, and that abandoned and expiring keys disappear.
+     * Checks that the store returns to a clean state after faults or after a restore. First stops the application
+     * threads and kills one client process. The cluster must recover, and all pending calls must end. Keys with a TTL,
+     * and lock keys left by dead processes or abandoned calls, must disappear.
      */
     private void settle() {
         users.finish();
         steps.recover(processes.time().plus(Timing.RECOVERY_LIMIT).toNanos());
         if (nemesis.done().containsKey(Fault.EMPTY_DISK)) {
-            // This fault can create a second cluster: an initial member restarts with an empty disk and a changed list
-            // of members. A client that has never had an answer may have connected to that second cluster.
+            // EMPTY_DISK can create a second cluster, when one of the original members restarts with an empty disk and
+            // a changed list of members. A client that has never received a response may have connected to that second
+            // cluster, so kill such clients.
             storeProcesses.killUnanswered();
         }
         storeProcesses.connected().stream().limit(1).forEach(storeProcesses::kill);
@@ -238,9 +247,9 @@ public final class StoreRun implements SeedRun {
     }
 
     /**
-     * Checks that the lock keys of dead processes disappear within twice the lease TTL. A lease runs out after one TTL,
-     * and a new leader waits another TTL before it expires leases. The time limit starts again if the leader changed or
-     * the cluster was not healthy.
+     * Checks that the lock keys of dead processes disappear within twice the lease TTL. Two TTLs are needed because a
+     * lease runs out after one TTL, and a new leader waits another TTL before it expires leases. If the leader changed
+     * during the wait, or the cluster was not healthy, the check waits again instead of failing.
      */
     private void requireDeadHoldersGone() {
         Duration limit = ttl.multipliedBy(2).plus(EXPIRY_SLACK);
@@ -277,8 +286,8 @@ public final class StoreRun implements SeedRun {
     }
 
     /**
-     * Kills the processes that will never hear from the cluster again, such as a member that does not know of its
-     * removal.
+     * Kills the processes that will never hear from the cluster again. These are members that were removed without
+     * learning of it, and remote clients that were given no address of a current member. The clients are replaced.
      */
     private void killNonMembers() {
         for (int host = 0; host < processes.hosts(); host++) {
@@ -290,8 +299,8 @@ public final class StoreRun implements SeedRun {
     }
 
     /**
-     * Restores the cluster to an older state, which loses the last writes. Client processes that hold locks from the
-     * old cluster keep running.
+     * Simulates the loss of the whole cluster, followed by a restore from older data that lacks the latest writes.
+     * Client processes keep running during the restore, even those that hold locks granted by the lost cluster.
      */
     private void loseCluster() {
         int first = new FinalScenarios(cluster, operator, random.split()).replaceByOlderState(() -> {
@@ -307,8 +316,8 @@ public final class StoreRun implements SeedRun {
                 "the new store does not start");
         processes.run(ttl);
         if (calendarMillis < beginningMillis + CALENDAR_MARGIN_MILLIS) {
-            // The restored cluster's term may be lower than the old cluster's, so the existing client processes would
-            // refuse it.
+            // The restored cluster's term may be lower than the old cluster's term. Remote clients that know the old
+            // term would then refuse the restored cluster, so kill them. New clients are started below.
             storeProcesses.connected().forEach(storeProcesses::kill);
         }
         beginningMillis = Math.max(beginningMillis, calendarMillis);
@@ -317,9 +326,10 @@ public final class StoreRun implements SeedRun {
     }
 
     /**
-     * Sends a write for an {@link AvailabilityCheck}, and calls {@code done} when the write has succeeded. The check
-     * wants the write's log index, but a store does not reveal it. As a substitute, {@code done} gets the commit index
-     * that the leader had before the write.
+     * Sends a write through the member on {@code host}, so that an {@link AvailabilityCheck} can see whether the
+     * cluster still commits. Calls {@code done} when the write has succeeded. {@code done} expects the write's log
+     * index, but the store's API does not reveal log indexes. So {@code done} gets the leader's commit index from
+     * before the write.
      */
     private void write(int host, LongConsumer done) {
         NodeView leader = operator.leader();

@@ -18,21 +18,24 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
- * A list of every revision of a store, against which reads and watches are checked. A revision is added when the first
- * member applies it, and is never removed. A <em>position</em> is an index into this list. If the cluster is restored
- * to an older state, the new cluster's revisions are appended to the same list.
+ * Records every revision of the key-value store, so that the results of reads and watches can be checked. A revision is
+ * appended as soon as any member has applied it, and is never removed. If the cluster is restored to an older state,
+ * the restored cluster's revisions are appended to the same journal. Revision numbers can therefore repeat, so the
+ * methods identify a revision by its <em>position</em>: its index in the journal.
  */
 final class Journal {
     /**
-     * One revision of the store: the changes that it made, and all keys after it. The first revision recorded for a
-     * cluster has no changes.
+     * One revision of the store. {@code events} are the changes that the revision made, and {@code keys} is the store's
+     * whole content after those changes. {@code events} is empty in the first entry of the original cluster, and in the
+     * first entry of each restored cluster.
      */
     record Entry(long revision, Keyspace keys, List<Event> events) {}
 
     private final List<Entry> entries = new ArrayList<>();
 
     /**
-     * The ids of the original cluster and of each restored cluster. Also 0, the cluster id of an uninitialized store.
+     * The cluster ids seen so far, kept to notice when a restore has created a new cluster. The set contains 0 from the
+     * start, so that an uninitialized store, whose cluster id is 0, does not count as a new cluster.
      */
     private final Set<Long> clusters = new HashSet<>(Set.of(0L));
 
@@ -40,7 +43,8 @@ final class Journal {
     private int clusterStart;
 
     /**
-     * Records the revisions in a member's state that are not recorded yet, and passes their changes to {@code onEvent}.
+     * Appends the revisions that a member has applied and that this journal still lacks. {@code state} is that member's
+     * copy of the store. Calls {@code onEvent} for each key change in the appended revisions.
      */
     void extend(State state, Consumer<Event> onEvent) {
         if (clusters.add(state.clusterId())) {
@@ -64,16 +68,16 @@ final class Journal {
     }
 
     /**
-     * Returns the position in this journal that is {@code back} revisions before the newest. Never returns a position
-     * before the first revision of the current cluster.
+     * Returns the index of the journal entry that lies {@code back} entries before the newest entry. If that entry is
+     * older than the current cluster, returns the index of the current cluster's first entry instead.
      */
     int recent(int back) {
         return Math.max(clusterStart, newest() - back);
     }
 
     /**
-     * Returns the position of the newest revision in this journal. That revision is committed, so a read that begins
-     * now must not see an earlier revision.
+     * Returns the index of this journal's newest entry. The store revision in that entry is committed, so a read that
+     * begins now must not see an earlier revision.
      */
     int newest() {
         return entries.size() - 1;
@@ -88,17 +92,17 @@ final class Journal {
     }
 
     /**
-     * Returns the indexes of the recorded revisions, starting at {@code from}, in which the store's keys meet a
-     * condition.
+     * Finds the revisions at which the store's content met {@code condition}, and returns their indexes in this
+     * journal. The search begins at index {@code from}.
      */
     IntStream where(int from, Predicate<Keyspace> condition) {
         return IntStream.rangeClosed(from, newest()).filter(position -> condition.test(at(position).keys));
     }
 
     /**
-     * Finds the next revision that matters to a watch of {@code span}. Such a revision either changes a key in the
-     * span, or is the first revision of a restored cluster. Searches the journal positions after {@code after}, and
-     * returns the position found, or -1.
+     * Finds the next revision that matters to a client that watches the key range {@code span}. Such a revision either
+     * changes a key in that range, or is the first revision of a restored cluster. The search begins at journal index
+     * {@code after + 1}. Returns the journal index of the revision found, or -1 if there is none.
      */
     int nextChange(int after, Span span) {
         return IntStream.rangeClosed(after + 1, newest())
@@ -109,8 +113,8 @@ final class Journal {
     }
 
     /**
-     * Returns the changes that the revision at index {@code position} made to keys in {@code span}, in the form in
-     * which a watch reports them.
+     * Returns the events that a watch of the key range {@code span} should report for one revision. {@code position} is
+     * the index of that revision in this journal.
      */
     List<Event> eventsAt(int position, Span span) {
         return at(position).events.stream()
@@ -119,7 +123,10 @@ final class Journal {
                 .toList();
     }
 
-    /** Returns the entries under a prefix as a map of strings, with the prefix removed from their keys. */
+    /**
+     * Returns the key-value pairs in {@code keys} whose key starts with {@code prefix}, converted to strings. The keys
+     * of the returned map do not include the prefix.
+     */
     static Map<String, String> content(Keyspace keys, Span prefix) {
         Map<String, String> content = new HashMap<>();
         keys.ascending(prefix)
@@ -133,8 +140,9 @@ final class Journal {
     }
 
     /**
-     * Returns the key of the client that holds a lock, or that has won one of the store's {@code Election}s. Each
-     * competing client has one key in the range {@code queue}. The key that was created first wins.
+     * Finds out which client holds a lock or leads an {@code Election}. Each competing client has created one key in
+     * the key range {@code queue}, and the oldest of these keys wins. Returns the winning key with its value, or empty
+     * if no client competes.
      */
     static Optional<KeyValue> first(Keyspace keys, Span queue) {
         return keys.ascending(queue).stream().min(Comparator.comparingLong(KeyValue::createRevision));

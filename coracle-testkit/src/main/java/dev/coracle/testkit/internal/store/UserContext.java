@@ -11,8 +11,9 @@ public interface UserContext {
     long nowNanos();
 
     /**
-     * Counts one more client operation, and tells whether to perform it. A run that is being shrunk or replayed may
-     * skip some operations.
+     * Asks whether a simulated client should perform its next operation. Each call counts as one operation. The answer
+     * can be false when a failing run is repeated with only some of its operations, to find or replay a smaller failing
+     * case.
      */
     boolean admitsOperation();
 
@@ -20,8 +21,8 @@ public interface UserContext {
     void note(String text);
 
     /**
-     * Records a violation, which ends the run after the current event. It does not throw, because futures and watches
-     * would swallow the exception.
+     * Records that an invariant was violated. The run fails once the current simulated event has finished. This method
+     * does not throw, because callers often run in callbacks of futures or watches, which swallow exceptions.
      */
     void violated(Invariant invariant, String text);
 }

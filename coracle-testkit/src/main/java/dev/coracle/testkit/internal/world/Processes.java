@@ -15,9 +15,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The hosts of one simulation, the processes on them, the network between them, and the simulated time. This class does
- * not know which program a process runs. The hosts of the cluster under test are identified by an index from 0. Hosts
- * of clients and of other clusters have no index.
+ * The simulated environment of one run: hosts, the processes on those hosts, the network, and the time. This class does
+ * not know which program a process runs. Methods identify each host of the cluster under test by a number, counted from
+ * 0. Hosts of clients and of other clusters have no number.
  */
 public final class Processes implements AutoCloseable {
     private static final Duration FOR_EVER = Duration.ofDays(10_000);
@@ -32,7 +32,10 @@ public final class Processes implements AutoCloseable {
 
     private Supplier<@Nullable Violation> stepCheck = () -> null;
 
-    /** The first violation that was found. From then on, every attempt to let time pass throws it. */
+    /**
+     * The first invariant violation found in this run, or null. Once this field is set, every method that advances the
+     * simulated time throws the violation.
+     */
     private @Nullable Violation violation;
 
     private @Nullable Consumer<String> diary;
@@ -43,14 +46,14 @@ public final class Processes implements AutoCloseable {
         network = new SimulatedNetwork(events, random.split());
     }
 
-    /** Sets a callback that gets a line of text for each notable event. */
+    /** Sets the callback that receives the simulation's event log, one line of text at a time. */
     public void setDiary(Consumer<String> newDiary) {
         diary = newDiary;
     }
 
     /**
-     * Passes a line of text, prefixed with the simulated time, to the callback set by {@link #setDiary}, if there is
-     * one.
+     * Adds a line to the simulation's event log, prefixed with the simulated time. Does nothing unless
+     * {@link #setDiary} has set a receiver for that log.
      */
     public void note(String text) {
         if (diary != null) {
@@ -58,19 +61,21 @@ public final class Processes implements AutoCloseable {
         }
     }
 
-    /** Adds a host whose disk is empty and returns its number. */
+    /** Adds a host with an empty disk for the cluster under test. Returns the number that identifies the new host. */
     public int addHost() {
         int number = hosts.size();
         hosts.add(new Host("10.0.0." + (number + 1) + ":7000", events, random.split()));
         return number;
     }
 
-    /** Returns the number of hosts, not counting those of clients and of other clusters. */
+    /** Returns how many hosts the cluster under test has. Hosts of clients and of other clusters do not count. */
     public int hosts() {
         return hosts.size();
     }
 
-    /** Gives a host a new address, as a container gets one at each start. No process may be running on the host. */
+    /**
+     * Gives a host a new network address, as happens when a container restarts. The host must have no running process.
+     */
     public void move(int host) {
         if (isUp(host)) {
             throw new IllegalStateException("host " + host + " runs; end its member before");
@@ -84,7 +89,7 @@ public final class Processes implements AutoCloseable {
         return host(host).address();
     }
 
-    /** Cuts a host's power. A random part of the writes that its disk has not synced is lost. */
+    /** Cuts a host's power. Of the disk writes that were not yet synced, a random subset is lost. */
     public void crash(int host) {
         host(host).crash();
     }
@@ -109,7 +114,7 @@ public final class Processes implements AutoCloseable {
         return process != null && !process.hasEnded();
     }
 
-    /** Returns the process on a host, which must be up. */
+    /** Returns the process that runs on a host. Call this only while a process is running there. */
     public SimProcess process(int host) {
         return Objects.requireNonNull(host(host).process());
     }
@@ -178,8 +183,9 @@ public final class Processes implements AutoCloseable {
     }
 
     /**
-     * Runs the simulation while the test's own thread waits for an answer, as in {@code join}. It needs no time limit,
-     * because every request has a deadline.
+     * Advances the simulation until {@code answered} is true. This is how the test's own thread waits for the result of
+     * a request, for example in {@code CompletableFuture.join}. The wait needs no time limit, because every request has
+     * a deadline.
      */
     private void awaitAnswer(BooleanSupplier answered) {
         if (events.isInEvent()) {
@@ -189,7 +195,7 @@ public final class Processes implements AutoCloseable {
         runUntil(answered, FOR_EVER);
     }
 
-    /** Returns the current addresses of all hosts, except those of clients and of other clusters. */
+    /** Returns the current network address of each host of the cluster under test. */
     public List<String> addresses() {
         return hosts.stream().map(Host::address).toList();
     }
@@ -206,12 +212,15 @@ public final class Processes implements AutoCloseable {
         return machine;
     }
 
-    /** Starts a process on a host, with no callback after each of its steps. */
+    /** Starts a new simulated process on the given host. */
     public SimProcess boot(Host machine) {
         return boot(machine, turned -> {});
     }
 
-    /** Starts a process on a host. {@code afterTurn} is called after each step that the process takes. */
+    /**
+     * Starts a new simulated process on the given host. Each time that the process has run a piece of its code, the
+     * simulation calls {@code afterTurn}, so that the caller can inspect the process.
+     */
     public SimProcess boot(Host machine, Consumer<SimProcess> afterTurn) {
         return machine.boot(network, afterTurn, this::awaitAnswer);
     }
@@ -221,14 +230,17 @@ public final class Processes implements AutoCloseable {
         return Duration.ofNanos(events.nowNanos());
     }
 
-    /** Schedules an action that runs outside of all processes, such as a fault or a step of a test's client. */
+    /**
+     * Schedules an action to run after {@code delay}. The action belongs to no simulated process, so pausing or killing
+     * a process does not affect it. Faults and test code use this method.
+     */
     public void after(Duration delay, Runnable action) {
         events.after(delay.toNanos(), action);
     }
 
     /**
-     * Schedules an action in the process on a host. The action waits while that process is paused, and is dropped if no
-     * process runs.
+     * Schedules an action to run as part of the process that is now on {@code host}. While that process is paused, the
+     * action is delayed. If the host has no running process, the action is dropped.
      */
     public void within(int host, Runnable action) {
         SimProcess process = host(host).process();
@@ -242,7 +254,7 @@ public final class Processes implements AutoCloseable {
         return events.happened();
     }
 
-    /** Runs an action at once if a process runs on the host, and returns whether one does. */
+    /** Runs {@code action} at once and returns true if the host has a running process. Otherwise returns false. */
     public boolean ifUp(int host, Runnable action) {
         if (!isUp(host)) {
             return false;
@@ -265,12 +277,15 @@ public final class Processes implements AutoCloseable {
         }
     }
 
-    /** Sets a check that runs after each event. It returns a violation, or null if it has found none. */
+    /** Sets a check to run after each simulated event. The check returns the violation that it has found, or null. */
     public void setStepCheck(Supplier<@Nullable Violation> check) {
         stepCheck = check;
     }
 
-    /** Records a violation. The first violation is thrown when the current event has finished. */
+    /**
+     * Records that an invariant was violated, without throwing. Once the current simulated event has finished, the
+     * method that is advancing the time throws the first violation recorded.
+     */
     public void violated(Invariant invariant, String text) {
         violated(invariant, text, null);
     }
