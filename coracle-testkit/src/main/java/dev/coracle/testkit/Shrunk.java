@@ -1,14 +1,16 @@
 package dev.coracle.testkit;
 
 /**
- * A failing seed, reduced to the fewest faults and operations that were found to break the same invariant.
+ * The result of shrinking a failing simulation run. Shrinking reruns the seed with fewer and fewer faults and client
+ * operations, and keeps the smallest run found that still breaks the same invariant.
  *
- * @param violation the violation of the reduced run
- * @param faults the numbers of the remaining faults, as {@link Simulation#only} takes them
- * @param faultCount how many faults remain
- * @param operations the numbers of the remaining client operations, in the same form
- * @param operationCount how many operations remain
- * @param runs how often the seed was run to find this result
+ * @param violation the violation that the smallest run causes
+ * @param faults which faults the smallest run keeps, as a list of sequence numbers such as {@code 3,7-9}; pass it to
+ *     {@link Simulation#only} to repeat that run
+ * @param faultCount how many faults the smallest run keeps
+ * @param operations which client operations the smallest run keeps, in the same format as {@code faults}
+ * @param operationCount how many client operations the smallest run keeps
+ * @param runs how many times the seed was run to find this result
  */
 public record Shrunk(
         Violation violation, String faults, int faultCount, String operations, int operationCount, int runs) {}

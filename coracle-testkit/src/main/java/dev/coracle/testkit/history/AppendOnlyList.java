@@ -59,8 +59,9 @@ public final class AppendOnlyList<V> implements Model<List<V>, AppendOnlyList.In
     }
 
     /**
-     * Prunes the linearizability search. Lists only grow, so a state is possible only if it is a prefix or an extension
-     * of the longest list in {@code outputs}.
+     * Returns a predicate that speeds up the linearizability check by rejecting impossible states. Elements are only
+     * ever appended. So a state is possible only if it is a prefix or an extension of the longest list that any read in
+     * {@code outputs} returned.
      */
     @Override
     public Predicate<List<V>> viable(List<@Nullable List<V>> outputs) {

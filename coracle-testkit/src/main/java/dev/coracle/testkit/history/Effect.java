@@ -9,9 +9,11 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An operation together with all its retries, which share one position in a linearization. The operation takes effect
- * after the first call, and before the first successful return. An effect is <em>required</em> if an attempt was
- * answered, and <em>optional</em> otherwise.
+ * A client operation with all its attempts: the first call and any retries. Together, the attempts occupy one position
+ * in a linearization. That position lies after the first call, and before the first successful return.
+ *
+ * <p>If any attempt was answered, the {@code Effect} is <em>required</em>: a linearization must include it. Otherwise
+ * it is <em>optional</em>.
  */
 final class Effect<I, O extends @Nullable Object> {
     static final Comparator<Effect<?, ?>> BY_CALL = Comparator.<Effect<?, ?>>comparingLong(e -> e.call)
@@ -22,11 +24,11 @@ final class Effect<I, O extends @Nullable Object> {
     final List<Operation<I, O>> attempts;
     final I input;
     final long call;
-    /** The time of the earliest answer to an attempt; {@link Long#MAX_VALUE} if no attempt was answered. */
+    /** When the client first got an answer to this operation or a retry of it; {@link Long#MAX_VALUE} if never. */
     final long end;
-    /** Whether the operation can have taken effect. False if all its attempts certainly failed. */
+    /** Whether this operation may have taken effect. False if its first call and all retries certainly failed. */
     final boolean possible;
-    /** The attempts that were answered. */
+    /** Those attempts at this operation (first call or retries) that returned successfully. */
     final List<Operation<I, O>> answered;
 
     private Effect(List<Operation<I, O>> attempts, boolean possible) {
@@ -36,8 +38,8 @@ final class Effect<I, O extends @Nullable Object> {
                 .filter(attempt -> attempt.outcome() == Outcome.OK)
                 .toList();
         this.possible = possible;
-        // An attempt that certainly failed has no effect, so its call says nothing about when the operation took
-        // effect.
+        // Find the earliest time at which the operation can have taken effect. Skip attempts that certainly failed,
+        // because they had no effect.
         this.call = attempts.stream()
                 .filter(attempt -> attempt.outcome() != Outcome.FAILED)
                 .mapToLong(Operation::call)
@@ -47,8 +49,8 @@ final class Effect<I, O extends @Nullable Object> {
     }
 
     /**
-     * Creates one {@code Effect} for each operation together with its retries. The result is in the order of the first
-     * attempts.
+     * Groups each operation with its retries, and returns one {@code Effect} per group. The groups keep the order in
+     * which they first appear in {@code operations}.
      */
     static <I, O extends @Nullable Object> List<Effect<I, O>> of(List<Operation<I, O>> operations) {
         Map<Integer, List<Operation<I, O>>> attempts = new LinkedHashMap<>();
@@ -65,8 +67,8 @@ final class Effect<I, O extends @Nullable Object> {
     }
 
     /**
-     * Returns a copy of this operation that the search may linearize, even if all its attempts are known to have
-     * failed.
+     * Returns a copy of this operation that counts as possibly having taken effect, even if it certainly failed. The
+     * checker uses the copy to test whether a failure that was reported wrongly would explain a violation.
      */
     Effect<I, O> asIfPossible() {
         return new Effect<>(attempts, true);
@@ -89,7 +91,10 @@ final class Effect<I, O extends @Nullable Object> {
         return answeredOtherwise(output) == null;
     }
 
-    /** Returns an attempt whose answer differs from {@code output}, or null if there is none. */
+    /**
+     * Returns an attempt at this operation that was answered with something other than {@code output}, or null if there
+     * is no such attempt.
+     */
     @Nullable
     Operation<I, O> answeredOtherwise(O output) {
         for (Operation<I, O> attempt : answered) {
@@ -100,7 +105,10 @@ final class Effect<I, O extends @Nullable Object> {
         return null;
     }
 
-    /** Returns the attempt to show in reports: the first one that was answered, or the first one if none was. */
+    /**
+     * Returns the attempt that stands for this operation in reports: the first attempt that was answered. If none was
+     * answered, returns the very first attempt.
+     */
     Operation<I, O> representative() {
         return isRequired() ? answered.get(0) : attempts.get(0);
     }

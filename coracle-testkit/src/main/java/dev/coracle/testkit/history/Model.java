@@ -7,11 +7,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The specification against which a history is checked: a deterministic object that runs one operation at a time.
- * {@link Register}, {@link KeyValueMap}, {@link AppendOnlyList} and {@link Counter} are ready-made models. A model of
- * your own state machine restates, as simply as possible, what its commands and queries do.
+ * {@link Register}, {@link KeyValueMap}, {@link AppendOnlyList} and {@link Counter} are ready-made models. To check
+ * your own state machine, write a model that restates its commands and queries as simply as possible.
  *
  * <p>States and inputs must be immutable, and implement {@code equals} and {@code hashCode} by value. Outputs are
- * compared by {@code equals}, so an array must be wrapped.
+ * compared by {@code equals}, so wrap an array in a type that compares its contents.
  *
  * @param <S> the type of the states
  * @param <I> the type of the operations' inputs
@@ -19,30 +19,35 @@ import org.jspecify.annotations.Nullable;
  */
 public interface Model<S extends @Nullable Object, I, O extends @Nullable Object> {
     /**
-     * The result of an operation: the state after it, and its output. A read returns a state equal to the one before.
+     * The result of applying an operation to the model: the new state, and the operation's output. For a read, the new
+     * state equals the old state.
      */
     record Next<S extends @Nullable Object, O extends @Nullable Object>(S state, O output) {}
 
-    /** The state before the first operation. */
+    /** Returns the state of the model before any operation has run. */
     S initial();
 
     /**
-     * Applies one operation to a state. The checker calls this very often, with any state that the inputs can lead to.
+     * Applies the operation {@code input} to {@code state}, and returns the new state and the operation's output. The
+     * linearizability checker tries many orders of a history's operations. It therefore calls this method very often,
+     * and may pass any state that some order of those operations produces.
      */
     Next<S, O> next(S state, I input);
 
     /**
-     * Returns the partition that an input concerns, such as its key. Partitions must be independent: an operation on
-     * one neither sees nor changes another. Each partition is checked alone, starting from {@link #initial}, which
-     * makes long histories cheap to check.
+     * Returns the partition of the state on which the operation {@code input} works, such as one key of a map. The
+     * linearizability checker checks each partition separately, starting from {@link #initial}. That makes long
+     * histories cheap to check. Partitions must be independent: an operation on one partition must neither see nor
+     * change another partition.
      */
     default Object partition(I input) {
         return "";
     }
 
     /**
-     * Tells whether an operation with this output never changes the state. Examples are reads, a compare-and-set that
-     * did not match, and a refused update. Returning false is always correct, but makes the check slower.
+     * Tells whether the operation {@code input} is certain to have left the state unchanged, given that it returned
+     * {@code output}. Examples are a read, a compare-and-set that did not match, and a refused update. Returning false
+     * is always correct, but makes the linearizability check slower.
      *
      * @param output the output that the client received
      */
@@ -51,28 +56,30 @@ public interface Model<S extends @Nullable Object, I, O extends @Nullable Object
     }
 
     /**
-     * Returns a predicate that lets the linearizability search skip dead ends. The predicate may reject a state only if
-     * that state cannot occur in any execution that produces all the {@code outputs}. By default it accepts every
-     * state.
+     * Returns a predicate on states that speeds up the linearizability check. The checker abandons an order of
+     * operations as soon as the predicate rejects a state that this order reaches. So the predicate may reject a state
+     * only if no execution that produces all of {@code outputs} can pass through that state. The default predicate
+     * accepts every state.
      *
-     * @param outputs the outputs of all completed operations of the partition
+     * @param outputs the outputs of all completed operations in the partition that is being checked
      */
     default Predicate<S> viable(List<O> outputs) {
         return state -> true;
     }
 
     /**
-     * If an operation can give this output in only one state, returns a set with that state; otherwise, or if unsure,
-     * an empty set. For example, a read of a register returns 5 only in the state 5. This hint speeds up the
-     * linearizability search.
+     * Returns the only state in which the operation {@code input} can return {@code output}, as a set of one element.
+     * For example, a read of a register returns 5 only in the state 5. Return an empty set if there is no single such
+     * state, or if you are unsure. This hint speeds up the linearizability check.
      */
     default Set<S> onlyIn(I input, O output) {
         return Set.of();
     }
 
     /**
-     * Tells whether the operation {@code input} can lead from a different state to {@code state}. Returning true is
-     * always correct. The checker asks only about states that {@link #onlyIn} has returned.
+     * Tells whether the operation {@code input} can change some other state into {@code state}. For example, a write of
+     * 5 can produce only the state 5. This hint speeds up the linearizability check, and returning true is always
+     * correct. The checker passes only states that {@link #onlyIn} has returned.
      */
     default boolean mayMake(I input, S state) {
         return true;

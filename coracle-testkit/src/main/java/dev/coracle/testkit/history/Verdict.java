@@ -2,13 +2,19 @@ package dev.coracle.testkit.history;
 
 /** Whether {@link LinearizabilityChecker} found a history to be linearizable. */
 public enum Verdict {
-    /** There is an order of the operations that explains all outputs. */
+    /**
+     * The history is linearizable: running its operations one at a time, in some order that respects real time, gives
+     * the outputs that the clients received.
+     */
     LINEARIZABLE,
-    /** No order of the operations explains all outputs. */
+    /**
+     * The history is not linearizable: no order of its operations that respects real time gives the outputs that the
+     * clients received.
+     */
     NOT_LINEARIZABLE,
     /**
-     * The checker gave up after its maximum number of search states, so it is not known whether the history is
-     * linearizable.
+     * It is not known whether the history is linearizable. The checker gave up because its search reached the limit on
+     * the number of states to explore.
      */
     GAVE_UP
 }

@@ -7,10 +7,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.TreeMap;
 
 /**
- * A state machine that keeps registers, counters and append-only lists as strings by key. Its commands are {@code put k
- * v}, {@code cas k old new}, {@code add k n} and {@code append k v}. Each returns the key's new value, except that a
- * {@code cas} that does not match returns {@code no}. The empty command does nothing. In a list, a comma precedes every
- * element.
+ * A state machine that maps keys to string values. A value can serve as a register, a counter or an append-only list.
+ * The commands are {@code put k v}, {@code cas k old new}, {@code add k n} and {@code append k v}. Each command returns
+ * the key's new value, except that a {@code cas} that does not match returns {@code no}. An empty string as a command
+ * does nothing. A list is stored with a comma before every element, as in {@code ,a,b}.
  */
 public final class RegisterMachine implements StateMachine<String, String> {
     private final TreeMap<String, String> values = new TreeMap<>();

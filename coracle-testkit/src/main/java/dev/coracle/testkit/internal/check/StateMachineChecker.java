@@ -30,8 +30,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks state machine safety (§5.4.3) as an application sees it. On every member, the n-th command must be the same
- * and have the same result, and a snapshot after that command must have the same bytes.
+ * Checks state machine safety (§5.4.3 of the Raft paper) as an application sees it. For every n, all members must apply
+ * the same n-th command and get the same result. Their snapshots after that command must have the same bytes.
  *
  * @param <C> the type of the commands
  * @param <R> the type of the results
@@ -43,14 +43,16 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
             "writeTo must write the whole state and flush its own buffers, and restore must read all of it";
 
     /**
-     * Where a state came from: the member that holds it, and the snapshot that this member restored last.
+     * Identifies a member and the snapshot that it restored last. Violation messages use this to explain why the states
+     * of two members differ.
      *
      * @param restoredAfter the number of commands that the snapshot includes; -1 if the member restored no snapshot
      */
     private record Source(String member, long restoredAfter) {}
 
     /**
-     * An applied command and its result. To save memory in long runs, only fingerprints and a shortened text are kept.
+     * Records a command and its result, for comparison with other members. To save memory in long runs, {@code command}
+     * and {@code result} are only hashes, and {@code resultText} is shortened.
      */
     private record Applied(long command, long result, String resultText, Source by) {}
 
@@ -59,7 +61,7 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
     private final Codec<C> commands;
     private final Codec<R> results;
 
-    /** The applied commands in their order. An element is null if {@link #forget} has dropped it. */
+    /** Every command that any member has applied, in log order. {@link #forget} sets the elements to null. */
     private final List<@Nullable Applied> applied = new ArrayList<>();
 
     private final Map<Long, SnapshotRecord> snapshots = new HashMap<>();
@@ -75,32 +77,36 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
     }
 
     /**
-     * Wraps a starting member's state machine with the checks.
+     * Wraps the state machine of a member that is starting, so that this checker sees its results and snapshots.
      *
      * @param own the application's state machine
-     * @param machine the object that gets the calls: {@code own} itself, or an adapter around it
+     * @param machine the state machine to which the wrapper forwards calls: {@code own}, or an adapter around
+     *     {@code own}
      */
     public CheckedMachine watch(String member, StateMachine<C, R> own, StateMachine<C, R> machine) {
         return new CheckedMachine(member, own, machine);
     }
 
-    /** Makes later violation messages give advice for on-disk state machines instead of in-memory ones. */
+    /**
+     * Switches the advice that violation messages give about an incompletely saved state. From now on, the advice is
+     * about the checkpoints of on-disk state machines, not the snapshots of in-memory ones.
+     */
     public void explainCheckpoints() {
         incompleteStateAdvice = "checkpoint must save all that was applied, also what is still in memory,"
                 + " and open must load or reset all that the machine keeps on the heap";
     }
 
     /**
-     * Sets a callback that runs once for each command, on the first member to apply it. It gets the command and that
-     * member's state machine.
+     * Sets a callback that runs once for each command, right after whichever member is fastest has applied the command.
+     * The callback receives the command and that member's state machine.
      */
     public void setAfterApply(BiConsumer<C, StateMachine<C, R>> observer) {
         afterApply = observer;
     }
 
     /**
-     * Forgets all applied commands and snapshots, because the cluster restarts from an older state. No member may be
-     * running.
+     * Forgets the commands and snapshots that this checker has recorded. Call this method before the cluster restarts
+     * from an older state, while no member is running.
      */
     public void forget() {
         Collections.fill(applied, null);
@@ -108,9 +114,11 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
     }
 
     /**
-     * Turns on two stricter checks. First, each snapshot is serialized an extra time when it is taken, to detect
-     * whether it changes before the member writes it. Second, an exception from {@code restore} counts as a violation.
-     * These checks are off by default, because a hand-written test may count the state machine's snapshots or make
+     * Turns on two stricter checks of snapshots. First, a snapshot must not change between being taken and being
+     * written. To check that, the state is serialized an extra time whenever a snapshot is taken. Second, the state
+     * machine's {@code restore} method must not throw.
+     *
+     * <p>These checks are off by default, because a hand-written test may count the state machine's snapshots or make
      * {@code restore} fail on purpose.
      */
     public void diagnoseSnapshots() {
@@ -140,7 +148,10 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
         return checksum.getValue() << 32 | (Arrays.hashCode(bytes) & 0xffff_ffffL);
     }
 
-    /** Returns a shortened text for a command or result, without the request number that the simulation has added. */
+    /**
+     * Formats a command or result for a violation message, and shortens long texts. If the simulation has wrapped the
+     * value to give it a request number, that number is left out.
+     */
     private static String text(@Nullable Object value) {
         if (value instanceof Numbered<?> numbered) {
             return text(numbered.value());
@@ -191,9 +202,9 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
     }
 
     /**
-     * Names the likely reason why two members have different states. If both began from the same snapshot, or both from
-     * the empty state, the state machine's {@code apply} must be nondeterministic. Otherwise the newer snapshot is
-     * probably incomplete.
+     * Names the likely reason why two members have different states. If both members began from the same snapshot, or
+     * both from the empty state, the state machine's {@code apply} must be nondeterministic. Otherwise the newest
+     * snapshot that either member restored is probably incomplete.
      */
     private String blame(Source one, Source other) {
         if (one.restoredAfter == other.restoredAfter) {
@@ -215,8 +226,8 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
     }
 
     /**
-     * Wraps a member's state machine, and reports its results and snapshots to the checker. It prefixes each snapshot
-     * with the number of commands applied.
+     * Wraps a member's state machine, and reports that machine's results and snapshots to the checker. The wrapper
+     * counts the applied commands, and writes the count at the start of each snapshot.
      */
     public final class CheckedMachine implements StateMachine<C, R> {
         private final StateMachine<C, R> own;
@@ -246,7 +257,7 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
             return own;
         }
 
-        /** Returns the number of commands that this state includes. */
+        /** Returns how many commands this state machine has applied, including those covered by a restored snapshot. */
         long count() {
             return count;
         }
@@ -334,14 +345,17 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
             }
         }
 
-        /** Compares the current state with the snapshots that other members wrote after the same number of commands. */
+        /**
+         * Checks that this member's current state, when serialized, equals any snapshot that a member has written after
+         * the same number of commands.
+         */
         public void compareState() {
             onSnapshot(count, currentState(), source);
         }
 
         /**
-         * Compares the current state like {@link #compareState}, and returns it in the form that {@link #restore}
-         * reads.
+         * Returns this member's current state as bytes that {@link #restore} can read. Also checks the state against
+         * the members' snapshots, as {@link #compareState} does.
          */
         public byte[] save() {
             byte[] state = currentBytes();
@@ -359,8 +373,8 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
         private byte[] currentBytes() {
             try {
                 if (diagnosing && openPin != null) {
-                    // Close the snapshot that is still open first, because a state machine need not support two open
-                    // snapshots.
+                    // The member still has an earlier snapshot open. Copy that snapshot into memory and close it before
+                    // taking another, because a state machine need not support two open snapshots.
                     openPin.writeEarly();
                 }
                 try (PinnedState pinned = machine.snapshot()) {
@@ -383,7 +397,10 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
             private final long pinnedState = diagnosing ? currentState() : 0;
             private PinnedState pinned = machine.snapshot();
 
-            /** Copies this snapshot's bytes into memory, and closes the underlying snapshot of the state machine. */
+            /**
+             * Frees the state machine to take another snapshot. Copies this snapshot's bytes into memory, from where
+             * they can still be written later, and closes the state machine's own snapshot object.
+             */
             void writeEarly() throws IOException {
                 byte[] state = bytes(pinned);
                 close();

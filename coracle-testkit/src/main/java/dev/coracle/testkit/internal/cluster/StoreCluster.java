@@ -65,17 +65,23 @@ public final class StoreCluster {
         afterStart.accept(process, store);
     }
 
-    /** Sets a callback that gets the process and the store of each member that has started. */
+    /**
+     * Sets a callback that runs each time a member has started. The callback receives that member's process and
+     * {@code Store}.
+     */
     void setAfterStart(BiConsumer<SimProcess, Store> listener) {
         afterStart = listener;
     }
 
-    /** Sets the function that chooses a member's heap at each start. Without it, members state no heap. */
+    /**
+     * Sets the function that chooses, at each start of a member, the heap size and layout that the member sees. By
+     * default, members do not know the size of their heaps.
+     */
     public void setHeaps(Function<Host, Heap> chooser) {
         heaps = chooser;
     }
 
-    /** Returns the state machine of the last member that was started on a host. */
+    /** Returns the state machine of the member that started most recently on {@code host}. */
     public StoreMachine machine(int host) {
         return (StoreMachine) Objects.requireNonNull(cluster.machine(host)).machine();
     }
@@ -85,8 +91,8 @@ public final class StoreCluster {
     }
 
     /**
-     * Returns the store of the member on a host. If that member is still starting, simulated time passes until it has
-     * started.
+     * Returns the {@code Store} of the member on {@code host}. If that member is still starting, this method first runs
+     * the simulation until the member has started.
      */
     public Store member(int host) {
         processes.runUntil(() -> !cluster.isStarting(host), Timing.RECOVERY_LIMIT);
@@ -97,8 +103,8 @@ public final class StoreCluster {
     }
 
     /**
-     * Opens a second {@link Store} object that uses the member on a host, but has its own lease. Do not close it,
-     * because that would close the member.
+     * Opens an additional {@link Store} object on top of the member that runs on {@code host}. The new object has its
+     * own lease. Do not close the returned store, because that would also close the member.
      */
     public Store openBeside(int host, Duration ttl, Duration requestTimeout) {
         return new DefaultStore(

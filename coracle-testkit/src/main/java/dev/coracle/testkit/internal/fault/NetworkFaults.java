@@ -7,7 +7,7 @@ import dev.coracle.testkit.internal.world.SimulatedNetwork;
 import java.time.Duration;
 import java.util.SplittableRandom;
 
-/** Cuts, resets, slows down and disturbs the links between hosts. */
+/** Injects faults into the simulated network: cut or slow links, reset connections, and lost or damaged frames. */
 public final class NetworkFaults {
     private final Processes processes;
     private final SimulatedNetwork network;
@@ -19,7 +19,10 @@ public final class NetworkFaults {
         this.timer = timer;
     }
 
-    /** Injects a fault at a host, and returns whether it took place. */
+    /**
+     * Injects a network fault. A fault that affects only some links is aimed at {@code host}. Returns false if nothing
+     * was disturbed, because the randomly chosen other end of the link was {@code host} itself.
+     */
     public boolean inject(Fault fault, int host, SplittableRandom random) {
         return switch (fault) {
             case BRIDGE -> {
@@ -100,7 +103,7 @@ public final class NetworkFaults {
         }
     }
 
-    /** Cuts all links to a host. The other hosts still receive its messages. */
+    /** Stops a host from receiving messages from the other hosts. The host can still send messages to them. */
     public void deafen(int host) {
         for (int other = 0; other < processes.hosts(); other++) {
             if (other != host) {
@@ -110,8 +113,8 @@ public final class NetworkFaults {
     }
 
     /**
-     * Simulates a firewall that refuses connections to {@code host} from most other hosts. Usually it refuses the
-     * opposite direction too.
+     * Simulates a firewall that refuses connections to {@code host} from most other hosts. For most of those hosts, the
+     * firewall also refuses connections from {@code host} to them.
      */
     public void refuseConnections(int host, SplittableRandom random) {
         for (int other = 0; other < processes.hosts(); other++) {
@@ -153,7 +156,10 @@ public final class NetworkFaults {
         network.reset(processes.address(host), processes.address(other));
     }
 
-    /** Adds a random delay of up to {@code nanos} to one direction of a link. A value of 0 removes the delay. */
+    /**
+     * Delays the frames that host {@code from} sends to host {@code to} by a random time of up to {@code nanos}.
+     * Passing 0 removes the delay.
+     */
     private void slowDown(int from, int to, long nanos) {
         network.slowDown(processes.address(from), processes.address(to), nanos);
     }
@@ -174,7 +180,7 @@ public final class NetworkFaults {
         conditions.damaged = random.nextInt(50);
     }
 
-    /** Resets all connections of a host {@code times} times, a few milliseconds apart. */
+    /** Resets all connections of a host repeatedly: in {@code times} rounds, a few milliseconds apart. */
     private void resets(int host, int times, SplittableRandom random) {
         if (timer.hasEnded() || times == 0) {
             return;

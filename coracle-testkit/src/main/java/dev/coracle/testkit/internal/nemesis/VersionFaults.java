@@ -10,7 +10,8 @@ import java.time.Duration;
 import java.util.SplittableRandom;
 
 /**
- * Rolls out new versions of the {@link Application} and rolls single members back, while clients use the new commands.
+ * Injects rolling upgrades of the {@link Application}, and rolls single members back to the previous version.
+ * Meanwhile, clients send commands that need the new version.
  */
 final class VersionFaults {
     private static final long ROLLOUT_NANOS = Timing.ELECTION_NANOS;
@@ -39,10 +40,12 @@ final class VersionFaults {
     }
 
     /**
-     * Simulates a rolling upgrade with rollbacks. Releases a new application version, and upgrades each host at a
-     * random time. As soon as a command that needs the new version is applied, one member is started with the previous
-     * version. In half of the upgrades, a second such rollback happens at a random moment. About half of the new
-     * versions also need a higher Coracle feature level.
+     * Simulates a rolling upgrade with rollbacks. This method releases a new application version, and schedules each
+     * host's upgrade for a random time. About half of the new versions also need a higher Coracle feature level.
+     *
+     * <p>As soon as a command that needs the new version is applied, a rollback follows: the host {@code victim}, or a
+     * newly added host, starts with the previous version. In half of the upgrades, another rollback happens at a random
+     * time.
      */
     void inject(int victim, SplittableRandom random) {
         Runnable comeBack = () -> {
@@ -72,7 +75,10 @@ final class VersionFaults {
         }
     }
 
-    /** Restarts a host with the previous version. Its next start has the newest version again. */
+    /**
+     * Restarts the member on a host with the previous application version. The rollback lasts only until that member
+     * restarts again.
+     */
     private void rollBack(int host, SplittableRandom random) {
         processes.note("host " + host + ": is rolled back");
         releases.withPreviousVersion(() -> restart(host, random));

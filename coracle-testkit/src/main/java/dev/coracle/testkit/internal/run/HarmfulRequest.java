@@ -25,27 +25,29 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks {@link Invariant#HARM_STAYS_LOCAL} by sending one harmful request. On any member that runs the request, the
- * application's code hangs, throws or ends the process. The cluster must be healthy beforehand. Otherwise the client
- * could lose contact with a member for an unrelated reason, and resend the request to another member. The harm would
- * then spread without any bug in Coracle.
+ * Checks {@link Invariant#HARM_STAYS_LOCAL} by sending one harmful request. A request is harmful if it makes the
+ * application's code hang, throw or end the process on any member that runs it.
+ *
+ * <p>The cluster must be healthy before this check. Otherwise the client could lose contact with a member for an
+ * unrelated reason, and resend the request to another member. That second member would then be harmed too, without any
+ * bug in Coracle.
  */
 final class HarmfulRequest<C, R extends @Nullable Object> {
     /**
-     * The timeout of the harmful request. It is long enough for a client to try three members in turn, so that the run
-     * notices if the client carries the request from member to member.
+     * The timeout of the harmful request. It leaves a client enough time to try three members in turn. So if the client
+     * wrongly resends the request to one member after another, the check will see that happen.
      */
     private static final Duration TIMEOUT = Duration.ofMillis(2_500);
 
     /**
-     * How long to wait before sending the harmful request, so that members that have just started or caught up are
-     * stable.
+     * How long to wait before sending the harmful request. The wait gives the cluster time to become stable after
+     * members have started or caught up with the leader.
      */
     private static final Duration SETTLING = Duration.ofNanos(3 * Timing.ELECTION_NANOS);
 
     /**
-     * The type codes of the internal RPCs that make a member take a snapshot or digest of its state: one for backups,
-     * and two for verifying that the members' states are equal.
+     * The type codes of the internal RPCs that make a member take a snapshot or digest of its state. The first RPC
+     * serves backups. The other two serve to verify that all members have the same state.
      */
     private static final List<Integer> PINNING_CALLS = List.of(17, 40, 41);
 
@@ -56,7 +58,7 @@ final class HarmfulRequest<C, R extends @Nullable Object> {
     private final AvailabilityCheck.Writer writer;
     private final SplittableRandom random;
 
-    /** The addresses of the members that hang, with one element for each call that hangs. */
+    /** The addresses of the members that the harmful request has made hang. An address is added once per hang. */
     private final List<String> hung = new ArrayList<>();
 
     private boolean written;
@@ -76,8 +78,9 @@ final class HarmfulRequest<C, R extends @Nullable Object> {
     }
 
     /**
-     * Sends the harmful request, checks its effects, and unblocks the members that hang. If a member stops instead,
-     * {@link Cluster} reports that as a violation.
+     * Sends the harmful request, checks that it harms no more members than allowed, and then unblocks the members that
+     * hang. This method does not check whether the request makes a member stop, because {@link Cluster} already reports
+     * such a stop as a violation.
      */
     void run() {
         processes.run(SETTLING);
@@ -100,8 +103,8 @@ final class HarmfulRequest<C, R extends @Nullable Object> {
             boolean hangs = random.nextInt(3) > 0;
             members.forEach(member -> member.allowHarm(() -> {
                 if (PINNING_CALLS.stream().noneMatch(member::wasCalled)) {
-                    // Do no harm in a routine snapshot. This is one, because no backup or verification request has
-                    // reached this member.
+                    // No backup or verification request has reached this member, so it is taking a routine snapshot. A
+                    // routine snapshot must not hang or throw.
                     return;
                 }
                 if (!hangs) {
@@ -111,7 +114,7 @@ final class HarmfulRequest<C, R extends @Nullable Object> {
             }));
             pin();
             if (random.nextBoolean()) {
-                // Simulate an operator who asks for a backup or a verification a second time.
+                // Simulate an operator who tries again, with a second request for a backup or a verification.
                 pin();
             }
         }
@@ -138,7 +141,8 @@ final class HarmfulRequest<C, R extends @Nullable Object> {
         processes.runUntil(() -> !hung.isEmpty(), TIMEOUT);
         CompletableFuture<?> behind = client.query(application.emptyQuery(host -> {}), TIMEOUT);
         if (random.nextBoolean()) {
-            // Sometimes change the leader now, before the member that runs the query has noticed that it hangs.
+            // Sometimes make the leader step down now, before the member that runs the harmful query has noticed that
+            // the query hangs.
             long term = Objects.requireNonNull(cluster.node(leader)).view().term();
             cluster.onMember(leader, "Raft.stepDown/1", raft -> raft.stepDown(term));
         }

@@ -41,8 +41,8 @@ public final class WorkloadRun<C, R extends @Nullable Object, S extends StateMac
     private static final int MAX_COMMAND_BYTES = 4_096 + Numbered.HEAD_BYTES;
 
     /**
-     * The request timeouts from which a seed chooses. The shortest is shorter than many faults, and the longest is
-     * longer than any fault.
+     * Each run picks its clients' request timeout at random from this list. The shortest timeout expires while many
+     * faults still last. The longest timeout outlasts any fault.
      */
     private static final List<Duration> TIMEOUTS =
             List.of(Duration.ofMillis(300), Duration.ofSeconds(1), Duration.ofSeconds(1), Duration.ofSeconds(4));
@@ -61,8 +61,8 @@ public final class WorkloadRun<C, R extends @Nullable Object, S extends StateMac
     private final Set<String> callsDuringFaults = new TreeSet<>();
 
     /**
-     * Sets up the cluster, clients and faults of a seed. With {@code onDisk}, the state machines keep their state on
-     * the simulated disks, and take snapshots more often.
+     * Sets up the cluster, the clients and the fault injection for the run of one seed. If {@code onDisk} is true, the
+     * state machines keep their state on the simulated disks, and the members take snapshots more often.
      */
     public WorkloadRun(Workload<C, R, S> workload, long seed, Options options, boolean onDisk) {
         Plan plan = options.plan();
@@ -205,7 +205,8 @@ public final class WorkloadRun<C, R extends @Nullable Object, S extends StateMac
 
     private boolean canBeReadEverywhere() {
         for (int host = 0; host < processes.hosts(); host++) {
-            // A member that was removed may still run without knowing it, and need not answer.
+            // Query only current members. A removed member may still be running, unaware of its removal, and need not
+            // answer.
             if (operator.isMember(host) && !clients.askLastQueries(host)) {
                 return false;
             }

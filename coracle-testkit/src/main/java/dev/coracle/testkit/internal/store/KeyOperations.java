@@ -18,17 +18,23 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 
-/** Random client operations on leases, on expiring keys and on the store as a whole, with checks of their results. */
+/**
+ * Performs random client operations on a store, and checks their results. The operations use leases and expiring keys,
+ * read past revisions, and administer the store.
+ */
 final class KeyOperations {
     private static final String EXPIRING = "expiring";
 
-    /** The key range of the map whose entries expire. Clients write each entry with a TTL or a lease of its own. */
+    /**
+     * The key range of the map that is used to test expiry. Clients give each entry of this map either a TTL or a lease
+     * that no other entry uses.
+     */
     static final Span EXPIRING_SPAN = Span.prefix("map:" + EXPIRING + "/");
 
     /**
-     * Clients set limits on the size of the store's change history, and this is the lowest limit that they set. It
+     * The lowest limit that the simulated clients set on the size of the store's change history. A history of this size
      * holds about 100 changes. That is small enough for frequent compactions, and large enough for the {@link Journal}
-     * to record each revision before the store compacts it.
+     * to record each revision before the store compacts that revision away.
      */
     private static final long MIN_HISTORY_BYTES = 65_536;
 
@@ -137,7 +143,11 @@ final class KeyOperations {
         }
     }
 
-    /** Only a member knows the capacity. It has a limit only if heaps are stated, and refuses growth at that limit. */
+    /**
+     * Checks the result of {@code Store.capacity()}. A store that embeds a member must report a capacity, and a remote
+     * client must not. The capacity may include a heap limit only if this run simulates small heaps. Once heap usage
+     * reaches that limit, the capacity must say that the store refuses new keys and leases.
+     */
     private void checkCapacity(User user) {
         Optional<StoreCapacity> capacity = user.local("Store.capacity/0", user.store.capacity());
         boolean wrongLimit = capacity.filter(known -> known.heapLimitBytes() > 0)

@@ -5,17 +5,20 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A simulated process that has opened a store. Its threads and scheduled actions wait while it is paused, and end when
- * it ends.
+ * A simulated process that has opened a {@code Store}. While the process is paused, its threads and scheduled actions
+ * wait. When the process ends, they end too.
  */
 public interface UserProcess {
-    /** Returns the {@code Store} that this process has opened. It either embeds a member or is a remote client. */
+    /**
+     * Returns the {@code Store} that this process has opened. That store either embeds a member or is a remote client
+     * of the cluster.
+     */
     Store store();
 
     /** Tells whether the process has ended. */
     boolean hasEnded();
 
-    /** Tells whether the store is being closed, or its member has stopped. */
+    /** Tells whether closing this process's store has begun, or the member embedded in that store has stopped. */
     boolean isClosed();
 
     /** Runs code on a new simulated thread of this process. */
@@ -27,18 +30,23 @@ public interface UserProcess {
     /** Blocks the calling thread, which must belong to this process, until a future is done. */
     void await(CompletableFuture<?> future) throws InterruptedException;
 
-    /** Records that the cluster has answered this process. */
+    /**
+     * Records that the cluster has answered a request from this process. After the first answer, a client knows its
+     * cluster's id and refuses other clusters.
+     */
     void onAnswer();
 
     /**
-     * Records, for test coverage, that an API method was called. No deadline is checked. The name has the form
-     * {@code Hold.token/0}: class, method and number of parameters.
+     * Records that an API method was called, so that tests can tell which methods the simulation covers. Unlike
+     * {@code expectEnd}, this checks no deadline.
+     *
+     * @param call the method's class, name and number of parameters, such as {@code Hold.token/0}
      */
     void note(String call);
 
     /**
-     * Records an API call, and checks that its {@code outcome} completes within {@code limit}. Pauses of the process do
-     * not count.
+     * Records that the API method named {@code call} was called, and checks that its {@code outcome} completes within
+     * {@code limit}. Time during which this process is paused does not count toward the limit.
      */
     void expectEnd(String call, Duration limit, CompletableFuture<?> outcome);
 }

@@ -28,13 +28,13 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One simulated process, from its start to its end or crash. It provides the {@link World} in which a member or client
- * runs. Its scheduled actions wait while the process is paused, and are dropped when it ends.
+ * One simulated process, from its start to its end or crash. The process provides the {@link World} in which a member
+ * or client runs. Actions scheduled in the process wait while it is paused, and are dropped when it ends.
  */
 public final class SimProcess {
     private static final long THREAD_NANOS = 40_000;
 
-    /** The maximum delay after a pause until the process reads the data that has waited in its sockets. */
+    /** After a pause ends, the process waits a random time of up to this length before reading its sockets. */
     private static final long SOCKETS_NANOS = 2_000_000;
 
     /**
@@ -44,8 +44,8 @@ public final class SimProcess {
     private static final int WORKER_BOUND = 2_000;
 
     /**
-     * When idle, a node's other threads sleep this many times longer than its main Raft loop. Only that loop must wake
-     * for ticks; the others are woken when work arrives.
+     * How many times longer a node's other threads sleep when idle, compared with the thread of its main Raft loop.
+     * Only the Raft loop must wake by itself, to count ticks. The other threads are woken when work arrives.
      */
     private static final int IDLE_FACTOR = 20;
 
@@ -62,10 +62,10 @@ public final class SimProcess {
     private boolean ended;
     private long pausedUntilNanos;
 
-    /** The actions that became due during the current pause, in their order. */
+    /** The scheduled actions that became due while this process was paused, oldest first. They run after the pause. */
     private final ArrayDeque<Runnable> postponed = new ArrayDeque<>();
 
-    /** The deliveries from the network that arrived during the current pause, in their order. */
+    /** The actions that deliver network data which arrived during a pause and is still unread, oldest first. */
     private final ArrayDeque<Runnable> unread = new ArrayDeque<>();
 
     /** The actions that run when this process ends, such as telling its peers that their connections broke. */
@@ -75,13 +75,13 @@ public final class SimProcess {
     private boolean applying;
 
     /**
-     * An injected bug, which may throw or hang at the start of each snapshot, checkpoint or digest of the state
-     * machine. Null if there is none. While it is set, commands are applied on a separate thread, so that the state
-     * machine can block in {@link #hang}.
+     * Code that simulates an application bug by throwing or hanging; null if no such bug is injected. The code runs
+     * whenever the state machine begins a snapshot, checkpoint or digest. While this field is set, commands are applied
+     * on a separate thread, so that the state machine can block in {@link #hang}.
      */
     private @Nullable Runnable pinCode;
 
-    /** The thread that applies commands, while it is blocked in {@link #hang}; otherwise null. */
+    /** The state machine's thread if that thread is now blocked in {@link #hang}; otherwise null. */
     private @Nullable Coroutine hanging;
 
     /** The type codes of the RPCs that this process has received since {@link #allowHarm} was last called. */
@@ -122,7 +122,10 @@ public final class SimProcess {
         return world;
     }
 
-    /** Sets the heap that this process states. Call it before a member starts. No memory is really limited. */
+    /**
+     * Sets the heap size and layout that this process reports to the member running in it. Call this method before the
+     * member starts. The simulation does not really limit any memory.
+     */
     public void setHeap(Heap stated) {
         heap = stated;
     }
@@ -147,8 +150,9 @@ public final class SimProcess {
     }
 
     /**
-     * Allows the state machine to block in {@link #hang} from now on. Also runs {@code atPin} at the start of each
-     * snapshot, checkpoint or digest.
+     * Prepares this process for a simulated application bug. From now on, the state machine may block in {@link #hang}.
+     *
+     * @param atPin runs whenever the state machine begins a snapshot, checkpoint or digest; may throw or hang
      */
     public void allowHarm(Runnable atPin) {
         pinCode = atPin;
@@ -164,8 +168,8 @@ public final class SimProcess {
     }
 
     /**
-     * Throws or hangs if an injected fault says so. The state machine calls this at the start of a snapshot, checkpoint
-     * or digest.
+     * Simulates an application bug by throwing or hanging, if such a bug has been injected. The state machine calls
+     * this method when it begins a snapshot, checkpoint or digest.
      */
     public void beforePin() {
         if (pinCode != null) {
@@ -175,7 +179,10 @@ public final class SimProcess {
         }
     }
 
-    /** Blocks the calling state machine until {@link #endHarm}. {@link #allowHarm} must have been called before. */
+    /**
+     * Simulates a state machine that hangs: blocks the calling thread until {@link #endHarm} is called. Call
+     * {@link #allowHarm} first.
+     */
     public void hang() {
         hanging = Objects.requireNonNull(Coroutine.current());
         applying = false;
@@ -183,7 +190,10 @@ public final class SimProcess {
         applying = true;
     }
 
-    /** Undoes {@link #allowHarm}, and lets a state machine that is blocked in {@link #hang} continue. */
+    /**
+     * Removes the simulated application bug that {@link #allowHarm} has set up. If the state machine is blocked in
+     * {@link #hang}, it continues.
+     */
     public void endHarm() {
         pinCode = null;
         Coroutine applier = hanging;
@@ -199,7 +209,8 @@ public final class SimProcess {
     }
 
     /**
-     * Pauses this process for {@code nanos} from now. This replaces an earlier pause, which may therefore end sooner.
+     * Pauses this process for {@code nanos} from now. If the process is already paused, the new end time replaces the
+     * old one, even if the new time is earlier.
      */
     public void pause(long nanos) {
         pausedUntilNanos = events.nowNanos() + nanos;
@@ -225,7 +236,10 @@ public final class SimProcess {
         atEnd.add(action);
     }
 
-    /** Like {@link #arrives}, but runs {@code onBreak} instead if this process ends before it has read the delivery. */
+    /**
+     * Schedules {@code action}, which delivers network data to this process, as {@link #arrives} does. If the process
+     * ends before the data is delivered, {@code onBreak} runs instead.
+     */
     void arrivesOrBreaks(long delayNanos, Runnable action, Runnable onBreak) {
         if (ended) {
             onBreak.run();
@@ -257,8 +271,8 @@ public final class SimProcess {
 
     /**
      * Schedules {@code action}, which delivers data from the network to this process. Deliveries wait while the process
-     * is paused. After the pause, other actions may run before them, because a real process need not read its sockets
-     * first when it wakes.
+     * is paused. After the pause, other scheduled actions may run before the waiting deliveries, because a real process
+     * need not read its sockets first when it wakes.
      */
     void arrives(long delayNanos, Runnable action) {
         events.after(delayNanos, () -> hear(action));
@@ -302,8 +316,8 @@ public final class SimProcess {
     }
 
     /**
-     * Simulates the thread of one {@link Agent}. It calls {@code doWork} soon after the agent is woken, and
-     * periodically while it is idle.
+     * Simulates the thread that runs one {@link Agent}. The thread calls the agent's {@code doWork} method soon after
+     * the agent is woken, and also periodically while the agent is idle.
      */
     private final class AgentTurns {
         private final Agent agent;
@@ -338,7 +352,7 @@ public final class SimProcess {
             plan++;
             long scheduled = plan;
             events.after(delay, () -> {
-                // Do nothing if plan() has meanwhile scheduled the turn for an earlier time.
+                // Skip this run of the agent if a later call of plan() has replaced it with a run at an earlier time.
                 if (scheduled == plan) {
                     run(turn);
                 }
@@ -446,17 +460,17 @@ public final class SimProcess {
             try {
                 await(future);
             } catch (InterruptedException e) {
-                // Keep waiting despite the interrupt, because the future must be done when this method returns. The
-                // caller then waits for the future on a real thread. If that thread blocked, the whole simulation would
-                // stop.
+                // Keep waiting despite the interrupt. After this method returns, the caller waits for the future in a
+                // real, unsimulated way. If the future were not done by then, that wait would block the whole
+                // simulation.
                 beforeWait(future);
                 Thread.currentThread().interrupt();
             }
         }
 
         /**
-         * Runs the simulation until a future is done. Used when the waiting thread is the test's own, which drives the
-         * simulation.
+         * Runs the simulation until a future is done. This is how the test's own thread waits: that thread drives the
+         * simulation, so it must not block.
          */
         private void letTimePass(CompletableFuture<?> future) {
             passTime.accept(() -> future.isDone() || ended);
@@ -474,7 +488,7 @@ public final class SimProcess {
 
         @Override
         public void execute(Runnable task) {
-            // Tasks run in the order in which they were submitted.
+            // Never schedule a task earlier than the previous one, so that tasks run in the order of submission.
             busyUntilNanos = Math.max(busyUntilNanos, events.nowNanos() + handOff());
             schedule(task, busyUntilNanos - events.nowNanos());
         }
