@@ -39,7 +39,10 @@ import org.jspecify.annotations.Nullable;
  * @param <R> the type of the results
  */
 public final class SimulatedCluster<C, R extends @Nullable Object> implements AutoCloseable {
-    /** The length of a tick, unless the settings change it. An election timeout is ten ticks. */
+    /**
+     * The default length of a tick, the unit in which members measure Raft's timeouts. An election timeout is ten
+     * ticks.
+     */
     public static final Duration TICK = Timing.TICK;
 
     private final Cluster<C, R> cluster;
@@ -65,7 +68,7 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
         this.processes = cluster.processes();
     }
 
-    /** Returns the cluster behind this facade, for the tests of this module. */
+    /** Returns the internal {@code Cluster} to which this class delegates. Only the testkit's own tests use it. */
     Cluster<C, R> internals() {
         return cluster;
     }
@@ -85,7 +88,10 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
         return processes.hosts();
     }
 
-    /** Gives a host a new address, as a container gets one at each start. No process may be running on the host. */
+    /**
+     * Gives a host a new network address, as happens when a container restarts. Call this only while no process runs on
+     * the host.
+     */
     public void move(int host) {
         processes.move(host);
     }
@@ -96,25 +102,25 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
     }
 
     /**
-     * Starts one of the initial members of a cluster. The initial members are those on the hosts 0 to {@code count} -
-     * 1.
+     * Starts a member on {@code host} as one of the cluster's {@code count} initial members. The initial members are
+     * those on the hosts numbered from 0 up to, but not including, {@code count}.
      */
     public void startFirst(int host, int count) {
         cluster.startFirst(host, count);
     }
 
     /**
-     * Starts a member that creates a new cluster, with two exceptions. If the host's disk has data, the member resumes
-     * from that data. Otherwise, if a member on one of the hosts {@code companions} is already in a cluster, the new
-     * member joins that cluster.
+     * Starts a member on {@code host} that normally creates a new cluster. There are two exceptions. If the host's disk
+     * has data, the member resumes from that data. Otherwise, if any host listed in {@code companions} runs a member of
+     * an existing cluster, the new member joins that cluster.
      */
     public void startFounder(int host, List<Integer> companions) {
         cluster.startFounder(host, companions);
     }
 
     /**
-     * Starts a member that joins the cluster on the hosts {@code others}. If its disk has data, it resumes from that
-     * data.
+     * Starts a member on {@code host} that joins an existing cluster by contacting the hosts listed in {@code others}.
+     * If the disk of {@code host} has data, the member resumes from that data instead.
      */
     public void startJoining(int host, List<Integer> others) {
         cluster.startJoining(host, others, 0);
@@ -130,7 +136,7 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
         processes.kill(host);
     }
 
-    /** Begins to close the member on a host in an orderly way, by {@link Raft#close}. */
+    /** Starts an orderly shutdown of the member on a host, using {@link Raft#close}. Does not wait for the result. */
     public void close(int host) {
         cluster.close(host);
     }
@@ -141,9 +147,9 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
     }
 
     /**
-     * Deletes the data directory of a running member, as an operator might by mistake. Also pauses the member for 20
-     * ms. A member checks only at intervals whether its log files still exist. The pause lets one such interval pass,
-     * so the member notices the loss before it acknowledges anything else.
+     * Deletes the data directory of a running member, as an operator might by mistake. This method also pauses the
+     * member for 20 ms, because a member checks only periodically whether its log files still exist. After the pause
+     * that check is due, so the member notices the deletion before it acknowledges anything else.
      */
     public void removeDirectory(int host) {
         cluster.removeDirectory(host);
@@ -171,7 +177,8 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
     }
 
     /**
-     * Like {@link #member(int)}, but the result has the type of the state machine, which queries need.
+     * Returns the member on a host like {@link #member(int)}, but typed with the class of its state machine. Use this
+     * method to run queries that need that class.
      *
      * @throws ClassCastException if the member's state machine is not a {@code machineType}
      */
@@ -184,18 +191,24 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
         return (@Nullable Raft<C, R, S>) (@Nullable Raft<?, ?, ?>) cluster.member(host);
     }
 
-    /** Returns the exception with which the last start on a host failed, or null if that start did not fail. */
+    /**
+     * Returns the exception from the latest attempt to start a member on a host, or null if that attempt did not fail.
+     */
     public @Nullable Throwable startFailure(int host) {
         return cluster.startFailure(host);
     }
 
-    /** Returns why the last member on a host stopped, or null if it still runs or its process was killed. */
+    /**
+     * Returns why the most recently started member on a host has stopped. Returns null if that member still runs, or if
+     * its process was killed.
+     */
     public @Nullable StopReason stopReason(int host) {
         return cluster.stopReason(host);
     }
 
     /**
-     * Returns the leader's host, or -1 if no member leads. If several believe that they lead, the highest term counts.
+     * Returns the number of the leader's host, or -1 if there is no leader. If several members consider themselves
+     * leader, this method picks the one with the highest term.
      */
     public int leader() {
         return cluster.leader();
@@ -242,8 +255,8 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
     }
 
     /**
-     * Opens a client that knows the addresses of all hosts. It runs in a new process, on a host without a member. Its
-     * requests and their answers can be delayed or lost like the messages between members.
+     * Opens a client that knows the addresses of all hosts. The client runs in a new process, on a host without a
+     * member. The simulated network can delay or lose the client's requests and the answers to them.
      */
     public RaftClient<C, R> openClient() {
         return cluster.openClient();
@@ -254,14 +267,17 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
         return processes.time();
     }
 
-    /** Schedules an action that runs outside of all processes, such as a fault or a step of a test's client. */
+    /**
+     * Schedules an action, such as injecting a fault, to run after a simulated delay. The action belongs to no
+     * simulated process, so pausing or killing a process does not affect the action.
+     */
     public void after(Duration delay, Runnable action) {
         processes.after(delay, action);
     }
 
     /**
-     * Schedules an action in the process on a host. The action waits while that process is paused, and is dropped if no
-     * process runs.
+     * Schedules an action to run inside the simulated process on a host. While that process is paused, the action
+     * waits. If no process runs on the host, the action is dropped.
      */
     public void within(int host, Runnable action) {
         processes.within(host, action);
@@ -272,7 +288,10 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
         return processes.happened();
     }
 
-    /** Returns a hash of all messages that have arrived, of their order and of their times of arrival. */
+    /**
+     * Returns a fingerprint for checking that two runs behaved identically. It is a hash of all messages that the
+     * network has delivered, including their order and their arrival times.
+     */
     public long trace() {
         return processes.network().trace();
     }

@@ -10,14 +10,17 @@ final class Bits {
         return bit >> 6 < words.length && (words[bit >> 6] & 1L << bit) != 0;
     }
 
-    /** Sets a bit and returns the array: {@code words} itself, or a longer copy if the bit does not fit. */
+    /**
+     * Sets a bit in a bit set, and returns the array that now holds the set. That array is {@code words} itself, or a
+     * longer copy if the bit lies beyond the end of {@code words}.
+     */
     static long[] set(long[] words, int bit) {
         long[] room = bit >> 6 < words.length ? words : Arrays.copyOf(words, (bit >> 6) + 1);
         room[bit >> 6] |= 1L << bit;
         return room;
     }
 
-    /** Copies the words from index {@code from} on, without trailing zero words. */
+    /** Returns a copy of {@code words} that starts at index {@code from} and omits any zero words at the end. */
     static long[] trimmed(long[] words, int from) {
         int end = words.length;
         while (end > from && words[end - 1] == 0) {

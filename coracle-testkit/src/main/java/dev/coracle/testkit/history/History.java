@@ -26,25 +26,27 @@ import org.jspecify.annotations.Nullable;
 public final class History<I, O extends @Nullable Object> {
     private final List<Operation<I, O>> operations = new ArrayList<>();
 
-    /** Records a call, and returns the operation's id. */
+    /** Records that a client has started an operation, and returns the new operation's id. */
     public int invoke(String client, I input, long time) {
         return add(operations.size(), client, null, input, time);
     }
 
     /**
-     * Records the call of a stale read, and returns the operation's id. A stale read may see any state up to its
-     * return, but a later read of the same replica must not see an older state; see {@link LinearizabilityChecker}.
+     * Records that a client has started a stale read, and returns the new operation's id. A stale read may return any
+     * state that existed before the read ended, even an outdated one. However, a later read from the same replica must
+     * not return a state older than that one; see {@link LinearizabilityChecker}.
      *
-     * @param replica the name of the member that is read. A member's state may go back when it restarts, so use a new
-     *     name after each restart, for example {@code "2 after its 3rd start"}
+     * @param replica the name of the member that answers the read. A restart may reset a member to an older state, so
+     *     use a new name after each restart, for example {@code "2 after its 3rd start"}
      */
     public int invokeStale(String client, String replica, I input, long time) {
         return add(operations.size(), client, replica, input, time);
     }
 
     /**
-     * Records a retry of an operation under the same session and sequence number, and returns the id of the new
-     * attempt. The operation must be applied at most once, and all attempts that are answered must get the same output.
+     * Records that a client has sent an operation again, and returns the id of the new attempt. Use this for a retry
+     * that keeps the client's session and the request's sequence number, so that the system can detect the duplicate.
+     * The operation must be applied at most once, and all attempts that are answered must get the same output.
      *
      * @throws IllegalArgumentException if the operation is a stale read; record a repeated read as a new operation
      */
@@ -63,12 +65,12 @@ public final class History<I, O extends @Nullable Object> {
         return id;
     }
 
-    /** Records that an operation was done, and its output. */
+    /** Records that an operation has succeeded, and that its client received {@code output}. */
     public void ok(int operation, O output, long time) {
         end(operation, Outcome.OK, output, time);
     }
 
-    /** Records that an operation was certainly not done and never will be. */
+    /** Records that an operation has failed: it has certainly not taken effect, and never will. */
     public void failed(int operation, long time) {
         end(operation, Outcome.FAILED, null, time);
     }

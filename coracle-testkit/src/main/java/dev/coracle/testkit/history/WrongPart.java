@@ -7,15 +7,17 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A subset of a history's operations that is enough to show that the history is not linearizable. No order of these
- * operations explains their outputs, whichever of the possible states the part starts from.
+ * A subset of a history's operations that is enough to show that the history is not linearizable. This subset is called
+ * the part. The part may begin in the middle of the history, so the checked system may be in one of several states at
+ * that point. From none of these states does any order of the part's operations produce the outputs that the clients
+ * saw.
  *
- * <p>The operations outside the part cannot explain those outputs either. Each one that had not ended when the part
- * starts is allowed to take effect at any time after its call, or never. So a write is left out only if it could not
- * explain the outputs. All attempts of a retried operation are included.
+ * <p>The operations outside the part cannot explain those outputs either. If such an operation had not ended when the
+ * part begins, the checker lets it take effect at any time after its call, or never. So a write is left out only if it
+ * could not explain the outputs. If the part includes a retried operation, it includes all attempts of that operation.
  *
- * <p>The part is small: the checker leaves out operations until no more can be left out, or until it reaches its work
- * limit. The result is not always the smallest possible part.
+ * <p>The part is small: the checker leaves out operations until no more can be left out, or until the checker reaches
+ * its work limit. The result is not always the smallest possible part.
  *
  * @param <I> the type of the operations' inputs
  * @param <O> the type of the operations' outputs
@@ -43,24 +45,30 @@ public final class WrongPart<I, O extends @Nullable Object> {
         this.labels = labels;
     }
 
-    /** Returns the partition to which this part belongs, as {@link Model#partition} names it. */
+    /**
+     * Returns the partition of the history, such as one key, to which all operations of this part belong. The value
+     * comes from {@link Model#partition}.
+     */
     public Object partition() {
         return partition;
     }
 
-    /** Returns the operations that have no valid order, sorted by their call times. */
+    /** Returns the operations that together show that the history is not linearizable, sorted by call time. */
     public List<Operation<I, O>> operations() {
         return operations;
     }
 
-    /** Returns all operations of the partition, including those outside this part. */
+    /**
+     * Returns all operations in the same partition of the history (for example, on the same key) as this
+     * non-linearizable part. The list includes the operations outside this part.
+     */
     List<Operation<I, O>> all() {
         return all;
     }
 
     /**
-     * Returns the time at which this part of the history begins. The states from which the part can start already
-     * include the effects of all operations that ended by this time.
+     * Returns the time at which this non-linearizable part of the history begins. Operations that ended by this time
+     * count as already applied when the part begins.
      */
     long since() {
         return since;
@@ -73,8 +81,10 @@ public final class WrongPart<I, O extends @Nullable Object> {
     }
 
     /**
-     * Returns the explanation for the report. It gives the possible starting states, the longest partial linearization,
-     * and any failed operation that would explain the outputs if it had taken effect.
+     * Returns lines of text that explain to the user why this part of the history is not linearizable. The lines list
+     * the states that the checked system may have had before this part. They then show the longest valid order of
+     * operations that the checker found. They also name any operation that was recorded as failed, but whose success
+     * would explain the answers that the clients saw.
      */
     List<String> explanation() {
         return explanation;
@@ -85,8 +95,8 @@ public final class WrongPart<I, O extends @Nullable Object> {
     }
 
     /**
-     * Describes this part with one line per operation. Each line shows the client, the times of the call and the end, a
-     * timeline, and a description of the operation.
+     * Describes this non-linearizable part of the history, with one line per operation. Each line shows the client's
+     * name, the operation's start and end times, a bar on a timeline, and a description of the operation.
      */
     @Override
     public String toString() {

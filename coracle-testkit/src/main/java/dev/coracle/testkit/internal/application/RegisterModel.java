@@ -5,7 +5,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** The model of a {@link RegisterMachine} for the linearizability checker. Each key is a partition of its own. */
+/**
+ * Tells the linearizability checker how a correct {@link RegisterMachine} behaves. The checker examines the operations
+ * on each key separately.
+ */
 final class RegisterModel implements Model<String, Object, String> {
     private static final String COMMA = ",";
 
@@ -44,10 +47,10 @@ final class RegisterModel implements Model<String, Object, String> {
     }
 
     /**
-     * Returns a test that lets the linearizability checker discard impossible states early. The test applies only to
-     * keys whose value is an append-only list. Take the longest list that a client saw in {@code outputs}. A list only
-     * grows, so every earlier state is a prefix of that list, and every later state begins with that list. Any other
-     * state is impossible.
+     * Returns a predicate that lets the linearizability checker discard impossible values of a key early. The predicate
+     * restricts only keys whose value is an append-only list. Let L be the longest list in {@code outputs}, the answers
+     * that clients received. A list only grows, so every earlier value is a prefix of L, and every later value begins
+     * with L. The predicate rejects any other value.
      */
     @Override
     public Predicate<String> viable(List<String> outputs) {
@@ -66,8 +69,8 @@ final class RegisterModel implements Model<String, Object, String> {
     public Set<String> onlyIn(Object input, String output) {
         String[] words = words(input);
         return switch (words[0]) {
-            // A null output comes only from a bug. It maps to the string "null", which no state equals, so the check
-            // fails.
+            // A "get" can only have run in the state that it returned. Only a buggy member returns null. Null becomes
+            // the string "null", which equals no state, so the linearizability check fails as it should.
             case "get" -> Set.of(String.valueOf(output));
             case "cas" -> "no".equals(output) ? Set.of() : Set.of(words[2]);
             default -> Set.of();

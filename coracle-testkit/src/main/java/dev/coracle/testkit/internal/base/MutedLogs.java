@@ -10,8 +10,9 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.Marker;
 
 /**
- * Suppresses the log output of simulated members, which is full of expected errors. Other threads and the application's
- * own loggers are not affected. SLF4J has no API for this, so it works only if Logback is the provider.
+ * Suppresses the log output of simulated members, which is full of expected errors. Threads outside the simulation and
+ * the application's own loggers are not affected. SLF4J has no API for muting loggers, so this class has an effect only
+ * if Logback is the SLF4J provider.
  */
 public final class MutedLogs {
     private static final boolean HAS_LOGBACK =
@@ -25,7 +26,8 @@ public final class MutedLogs {
     }
 
     /**
-     * The Logback filter that drops the lines. It is a separate class so that it is loaded only if Logback is present.
+     * The Logback filter that drops the muted log messages. The filter is a separate class so that the JVM loads it
+     * only if Logback is present.
      */
     private static final class Filter extends TurboFilter {
         private static final ThreadLocal<Filter> CURRENT = new InheritableThreadLocal<>();

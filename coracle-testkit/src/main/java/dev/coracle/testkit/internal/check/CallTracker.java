@@ -19,11 +19,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes calls of the public API inside simulated processes, and checks that each call ends by its deadline. A call's
- * name consists of its class, its method and its number of parameters, such as {@code Raft.read/3}.
+ * Calls Coracle's public API inside simulated processes, and checks that each call ends by its deadline. Each call is
+ * recorded under a name such as {@code Raft.read/3}, which gives the class, the method and the number of parameters.
  */
 public final class CallTracker {
-    /** How long after its deadline a call may still take to fail, not counting pauses of its process. */
+    /**
+     * The extra time that a call gets after its deadline, before the call is reported as hanging. Time during which the
+     * calling process is paused does not count.
+     */
     private static final long GRACE_NANOS = 100_000_000;
 
     /** A call that blocks its thread. */
@@ -41,7 +44,7 @@ public final class CallTracker {
         this.violations = violations;
     }
 
-    /** Returns the names of all calls that were made so far. */
+    /** Returns the names of all API methods that were called so far, such as {@code Raft.read/3}. */
     public Set<String> made() {
         return new TreeSet<>(made);
     }
@@ -53,8 +56,8 @@ public final class CallTracker {
     }
 
     /**
-     * Schedules an asynchronous call in the process, and checks that it ends within its timeout. The returned future
-     * never completes if the process ends first.
+     * Schedules an asynchronous API call in {@code process}, and checks that the call ends within {@code timeout}. The
+     * returned future gets the call's outcome. That future never completes if the process ends before the call does.
      */
     public <T extends @Nullable Object> CompletableFuture<T> make(
             SimProcess process,
@@ -73,14 +76,15 @@ public final class CallTracker {
                     }
                 });
             } catch (BugException | BugError e) {
-                // The application's validation of the command threw on the calling thread, so no future was returned.
+                // The call threw instead of returning a future. This happens when a simulated bug hits the
+                // application's code that validates a command, because that code runs on the calling thread.
                 outcome.completeExceptionally(e);
             }
         });
         return outcome;
     }
 
-    /** Makes a blocking call on a new thread of the process, and checks that it ends within its timeout. */
+    /** Makes a blocking API call on a new thread of {@code process}, and checks that the call ends in time. */
     public <T> CompletableFuture<T> block(SimProcess process, String name, Duration timeout, Blocking<T> call) {
         CompletableFuture<T> outcome = new CompletableFuture<>();
         process.start(() -> {
@@ -94,15 +98,19 @@ public final class CallTracker {
         return outcome;
     }
 
-    /** Schedules a non-blocking call without a result in the process, and records the call's name. */
+    /**
+     * Schedules an API call in {@code process}, and records {@code name} for test coverage. Use this for calls that
+     * neither block nor return a result.
+     */
     public void run(SimProcess process, String name, Runnable call) {
         made.add(name);
         process.after(0, call);
     }
 
     /**
-     * Passes the outcome of a call to {@code done} or {@code failed}. Unlike with {@code whenComplete}, an exception
-     * from these callbacks is reported as a violation.
+     * When {@code call} completes, passes its result to {@code done} or its exception to {@code failed}. If either
+     * callback throws, this method reports an invariant violation. A plain {@code whenComplete} would hide that
+     * exception.
      */
     public <T extends @Nullable Object> void onEnd(
             CompletableFuture<T> call, Consumer<T> done, Consumer<RaftException> failed) {
@@ -143,7 +151,8 @@ public final class CallTracker {
                         call.name + " at " + call.process.host().address() + " has outlived its timeout of " + timeout);
             }
         };
-        // Wait an eighth longer than the timeout, because the host's clock may be slow by a tenth.
+        // Wait an eighth longer than the timeout. The call measures its timeout on its host's clock, which may run up
+        // to 10% slow.
         call.process.after(timeout.toNanos() * 9 / 8, () -> call.process.afterUnpaused(GRACE_NANOS, check));
     }
 }

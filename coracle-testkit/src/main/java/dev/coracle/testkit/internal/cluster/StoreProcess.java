@@ -7,7 +7,10 @@ import dev.coracle.testkit.internal.world.SimProcess;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
-/** A simulated process that has opened a store. It either runs a member itself or is a remote client of the members. */
+/**
+ * A simulated process that has opened a store. The process either runs a cluster member itself, or uses the store as a
+ * remote client.
+ */
 public final class StoreProcess implements UserProcess {
     private final SimProcess process;
     private final Store store;
@@ -26,8 +29,8 @@ public final class StoreProcess implements UserProcess {
     }
 
     /**
-     * Tells whether the cluster has answered this process. The first answer tells a client its cluster's id, and from
-     * then on it refuses other clusters.
+     * Tells whether this process has ever received an answer from the cluster. A client learns the cluster's id from
+     * the first answer, and from then on refuses to talk to any other cluster.
      */
     boolean wasAnswered() {
         return answered;
@@ -80,8 +83,8 @@ public final class StoreProcess implements UserProcess {
 
     @Override
     public void expectEnd(String call, Duration limit, CompletableFuture<?> outcome) {
-        // CallTracker allows for a clock that is 10% slow. A store client's clock may be slower still, so add another
-        // 10% to the time limit.
+        // The call measures its timeout on this process's clock. CallTracker tolerates a clock that is 10% slow, but a
+        // store client's clock may be even slower. So add 10% to the time limit.
         calls.watch(process, call, Duration.ofNanos(limit.toNanos() / 10 * 11), outcome);
     }
 

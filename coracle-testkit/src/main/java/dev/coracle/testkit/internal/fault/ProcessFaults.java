@@ -12,7 +12,10 @@ public final class ProcessFaults {
     private final Processes processes;
     private final FaultTimer timer;
 
-    /** Whether clocks may jump as well as drift. Leases assume that they do not jump. */
+    /**
+     * Whether a clock fault may make a host's clock jump, rather than only run fast or slow. Leases are safe only if
+     * clocks do not jump.
+     */
     private final boolean clocksJump;
 
     public ProcessFaults(Processes processes, FaultTimer timer, boolean clocksJump) {
@@ -21,7 +24,7 @@ public final class ProcessFaults {
         this.clocksJump = clocksJump;
     }
 
-    /** Injects a fault at a host, and returns whether it took place. */
+    /** Injects a fault into a host. Returns false if the fault needs a running process and the host has none. */
     public boolean inject(Fault fault, int host, SplittableRandom random) {
         Host machine = processes.host(host);
         return switch (fault) {

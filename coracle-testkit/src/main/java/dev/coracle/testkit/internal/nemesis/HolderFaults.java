@@ -16,14 +16,14 @@ import java.util.SplittableRandom;
 import java.util.stream.Stream;
 
 /**
- * Injects faults that test a store's leases. Each lasts about as long as a lease's TTL. Most of them hit the remote
- * client processes, which hold locks through these leases.
+ * Injects faults that test the leases through which clients hold locks in a store. Each fault lasts about as long as a
+ * lease's TTL. Most faults hit remote clients, which are processes that use the store without running a member.
  */
 public final class HolderFaults {
     /**
-     * The clock drift for the slowest lock holder: 17% slow. The store's leases stay safe only if a member's clock runs
-     * at most a third faster than the holder's clock. A member's clock may be 10% fast, and 1.10 / 0.83 is just within
-     * that limit.
+     * The slowest clock that a lock holder is given: 17% slow. The store's leases stay safe only if a member's clock
+     * runs at most a third faster than the holder's clock. A member's clock may be 10% fast, and the ratio 1.10 / 0.83
+     * is just below 4/3.
      */
     private static final int SLOWEST_PARTS_PER_MILLION = -170_000;
 
@@ -61,7 +61,7 @@ public final class HolderFaults {
                 .toList();
     }
 
-    /** Returns how often each fault was injected. */
+    /** Returns how many times each kind of fault was injected. */
     public Map<Fault, Integer> done() {
         return done;
     }
@@ -76,8 +76,8 @@ public final class HolderFaults {
             hangLeadersMachine(random);
             return;
         }
-        // CLOSE may hit a member or a remote client. For all other faults, pick only remote clients, because the class
-        // Nemesis already injects those faults into members.
+        // A CLOSE fault may hit a member or a remote client. All other faults hit only remote clients here, because the
+        // class Nemesis already injects those faults into members.
         List<StoreProcess> victims = fault == Fault.CLOSE ? storeProcesses.running() : storeProcesses.connected();
         if (victims.isEmpty()) {
             return;
@@ -89,8 +89,8 @@ public final class HolderFaults {
     }
 
     /**
-     * Hangs the leader's state machine for longer than a lease TTL. The leader then commits lease renewals without
-     * applying them, so the leases look expired to it.
+     * Blocks the leader's state machine for longer than the TTL of a store lease. Meanwhile the leader commits lease
+     * renewals but cannot apply them. This tests the case in which renewed leases look expired to the leader.
      */
     private void hangLeadersMachine(SplittableRandom random) {
         int leader = cluster.leader();
@@ -111,9 +111,10 @@ public final class HolderFaults {
                 if (random.nextInt(3) == 0) {
                     victim.process().pause(random.nextLong(2 * ttlNanos));
                 } else {
-                    // Make the holder overestimate the time left on its store lease as much as possible. The pause
-                    // delays the reply to a lease renewal, so the reply is old when the holder reads it. The slow clock
-                    // makes the lease seem to last longer. The isolation keeps newer replies away.
+                    // Make the lock holder overestimate, as much as possible, the time left on its store lease. Three
+                    // faults combine. A pause makes the holder read the reply to a lease renewal late. A slow clock
+                    // makes the lease seem to last longer. Network isolation keeps the holder from receiving newer
+                    // replies.
                     victim.process().pause(random.nextLong(ttlNanos / 5, ttlNanos / 2));
                     host.setDrift(SLOWEST_PARTS_PER_MILLION);
                     inject(Fault.ISOLATE, victim, random);

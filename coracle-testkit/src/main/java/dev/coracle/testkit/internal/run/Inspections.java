@@ -37,20 +37,22 @@ final class Inspections<C, R extends @Nullable Object> {
     private static final Duration REQUEST = Timing.REQUEST_TIMEOUT;
 
     /**
-     * The time limit for a call that collects the status of all members. It covers fetching the list of members, and
-     * then waiting for the slowest member's answer.
+     * The time limit for an API call that collects the status of all members. The limit allows time for two steps:
+     * fetching the list of members, and waiting for the slowest member's answer.
      */
     private static final Duration REPORT_TIMEOUT = REQUEST.plusSeconds(5);
 
     /**
-     * The time limit for a call that takes a snapshot or a backup. Its duration depends on the size of the state. The
-     * limit is very long, because such a call need not complete until fault injection has ended.
+     * The time limit for an API call that takes a snapshot or a backup. How long such a call takes depends on the size
+     * of the state machine's data. The limit is very long, because the call need not complete until fault injection has
+     * ended.
      */
     private static final Duration SAVE_TIMEOUT = Duration.ofHours(1);
 
     /**
-     * How long a member that is asked for a snapshot waits for a leader. Normally the snapshot must include all
-     * acknowledged commands. After this wait, it need include only the commands that this member has applied.
+     * How long a member waits for a leader when the member is asked to take a snapshot. Normally the snapshot must
+     * include all commands that the cluster has acknowledged. If this time passes without a leader, the snapshot only
+     * has to include the commands that the member itself has applied.
      */
     private static final long WITHOUT_LEADER_NANOS = 3 * Timing.ELECTION_NANOS;
 
@@ -92,8 +94,8 @@ final class Inspections<C, R extends @Nullable Object> {
     }
 
     /**
-     * Sends an empty write through the member on a host, if one runs. On success, {@code done} gets the index of its
-     * entry.
+     * Proposes a command that changes nothing, through the member on {@code host}. On success, {@code done} receives
+     * the command's log index. Does nothing if no member runs on that host.
      */
     void write(int host, LongConsumer done) {
         var raft = cluster.member(host);
@@ -140,7 +142,7 @@ final class Inspections<C, R extends @Nullable Object> {
             case 8 -> save(host);
             case 9 -> verify(process, raft);
             default -> {
-                // Simulate two operators who save the state at nearly the same time.
+                // Simulate two operators who each request a snapshot or a backup at nearly the same time.
                 save(host);
                 processes.after(
                         Duration.ofNanos(random.nextLong(Timing.TICK.toNanos())),
@@ -182,14 +184,15 @@ final class Inspections<C, R extends @Nullable Object> {
         Member member = Member.voter(raft.id(), raft.raftAddress());
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         long acknowledged = ledger.acknowledgedIndex();
-        // The Raft node may not exist yet, although the member already accepts API calls. An initial member starts its
-        // node only after the other members have confirmed its id.
+        // A member can accept API calls before its internal Raft node exists, so `node` may be null. One of a cluster's
+        // initial members creates its node only after the other members have confirmed its id.
         var node = cluster.node(host);
         long applied = node == null ? 0 : node.view().applied();
         Clock clock = processes.host(host).clock();
         long leaderlessNanos = clock.nanoTime() + WITHOUT_LEADER_NANOS;
-        // `known` gives the lowest index that the snapshot must include: the index that the member has applied by now.
-        // If the member restarts during the call, it may forget its latest commit index, so `known` gives 0.
+        // Even a member without a leader must include in its snapshot everything that it has applied so far. `known`
+        // supplies that minimum log index. If the member restarts during the call, it may forget its latest commit
+        // index, so the minimum is then 0.
         LongSupplier known = () -> process.hasEnded() ? 0 : applied;
         int way = random.nextInt(4);
         CompletableFuture<Long> covered = switch (way) {
@@ -292,7 +295,10 @@ final class Inspections<C, R extends @Nullable Object> {
         return console.track(calls.make(console.process(), name, timeout, call));
     }
 
-    /** Checks the result of a call if it succeeds. Failures are ignored, because any call may fail during faults. */
+    /**
+     * Passes the result of a successful API call to {@code promise}, which checks that result. A failed call is
+     * ignored, because any call may fail while faults are injected.
+     */
     private <T extends @Nullable Object> void check(CompletableFuture<T> call, Consumer<T> promise) {
         calls.onEnd(call, promise, failure -> {});
     }

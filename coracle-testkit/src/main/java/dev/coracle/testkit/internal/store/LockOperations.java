@@ -25,7 +25,7 @@ import java.util.function.BooleanSupplier;
  * the store's {@code Election}, in which clients choose one of themselves as leader. It is not a Raft election.
  */
 final class LockOperations {
-    /** The prefix of the names of all locks and all {@code Election} objects that clients use. */
+    /** The common prefix of the names of all locks and {@code Election} objects that the simulated clients use. */
     static final String PREFIX = "lock-";
 
     static final String ELECTION = PREFIX + "election";
@@ -38,8 +38,8 @@ final class LockOperations {
     private static final List<String> LOCKS = List.of(PREFIX + "a", PREFIX + "b%3A1");
 
     /**
-     * The time that a call such as {@code tryAcquire} is always allowed for getting its first answer from the cluster.
-     * This applies even if the caller passed a shorter timeout.
+     * The minimum time that a call such as {@code tryAcquire} may wait for its first answer from the cluster. The call
+     * may wait this long even if its caller passed a shorter timeout.
      */
     private static final Duration FIRST_ANSWER_LIMIT = Duration.ofSeconds(2);
 
@@ -51,8 +51,8 @@ final class LockOperations {
     private final BooleanSupplier finishing;
 
     /**
-     * The lock that {@link #keep} acquired for each process. The lock is never released, so the process has to keep
-     * renewing its store lease.
+     * For each process, the private lock that {@link #keep} acquired. The process never releases this lock, and
+     * therefore has to keep renewing its lease in the store.
      */
     private final Map<UserProcess, Holds.AcquiredHold> kept = new HashMap<>();
 
@@ -147,9 +147,9 @@ final class LockOperations {
     }
 
     /**
-     * Helps to expose keys that a bug leaves behind. The process acquires a lock that no other process uses, and never
-     * releases it. The process must therefore keep renewing its store lease (the TTL that its lock keys share). A
-     * leftover key on that lease then never expires, and a later check finds the key.
+     * Makes the user's process acquire a private lock and never release it. This helps to detect lock keys that a bug
+     * leaves behind. All lock keys of a process share one lease in the store, and the private lock forces the process
+     * to keep renewing that lease. A leftover key therefore never expires, and a later check finds it.
      */
     private void keep(User user, SplittableRandom random) throws InterruptedException {
         Holds.AcquiredHold old = kept.get(user.process);
@@ -166,7 +166,10 @@ final class LockOperations {
         }
     }
 
-    /** Acquires a lock through the methods of {@code java.util.concurrent.locks.Lock}, and enters it a second time. */
+    /**
+     * Tests a lock through the interface {@code java.util.concurrent.locks.Lock}. Acquires the lock, and then acquires
+     * it again on the same thread to check that it is reentrant.
+     */
     private void lock(User user, SplittableRandom random) throws InterruptedException {
         String name = anyLock(random);
         FencedLock lock = lockOf(user, name);
@@ -221,8 +224,8 @@ final class LockOperations {
             work(held, random);
             if (!hold.isValid()) {
                 user.call("Hold.lost/0", rules.ttl(), () -> {
-                    // The client has lost its hold on the Election, so runWhileLeader must interrupt this task. Block
-                    // until the interrupt arrives.
+                    // This client is no longer the leader of the store's Election, so runWhileLeader must interrupt
+                    // this task. Block until the interrupt arrives.
                     user.process.await(new CompletableFuture<>());
                     return true;
                 });
@@ -267,8 +270,9 @@ final class LockOperations {
     }
 
     /**
-     * Checks that the lock is still held, sleeps, and then writes with the lock's fencing token. This simulates a
-     * thread that is paused between its check and its write.
+     * Simulates the work that a client does under a lock: checks that the lock is still held, sleeps, and then makes a
+     * write that carries the lock's fencing token. The sleep imitates a pause during which the client may lose the
+     * lock.
      */
     private void work(Holds.AcquiredHold held, SplittableRandom random) throws InterruptedException {
         User user = held.user();
@@ -338,7 +342,10 @@ final class LockOperations {
         }
     }
 
-    /** Takes a lock away from its holder, as an operator might: it deletes the holder's key or revokes its lease. */
+    /**
+     * Takes a lock away from its holder, as an operator might. Either deletes the holder's lock key from the store, or
+     * revokes the holder's lease.
+     */
     private void evict(User user, SplittableRandom random) throws InterruptedException {
         Optional<KeyValue> holder = Journal.first(user.journal.keys(), Span.prefix(anyLock(random) + "/"));
         if (holder.isPresent() && random.nextBoolean()) {

@@ -21,22 +21,23 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * The application threads that call a simulated store, two in each process. Each thread alternates between sleeping and
- * a random operation.
+ * Simulates the application threads that use a store. Each simulated process runs two such threads. Each thread
+ * alternates between sleeping and performing a random operation on the store.
  */
 public final class Users {
     /**
      * The settings that all application threads of one run share.
      *
-     * @param ttl the TTL of the processes' leases
-     * @param breaksLeases whether the run breaks the assumptions of leases: clocks jump, and clients delete each
+     * @param ttl the TTL of the store lease through which each process holds its locks
+     * @param breaksLeases whether the run deliberately makes leases unsafe: clocks jump, and clients delete each
      *     other's lock keys
-     * @param smallHeaps whether the members state small heaps, which the users fill
+     * @param smallHeaps whether the members report a small heap size, and the application threads try to fill the store
+     *     up to its memory limit
      */
     public record Rules(Duration ttl, Duration requestTimeout, boolean breaksLeases, boolean smallHeaps) {
         /**
-         * Returns the least simulated time that passes while a member's clock advances by {@code time}. The result is
-         * less than {@code time}, because that clock may run up to 10% fast.
+         * Converts a duration on a member's clock to the shortest simulated time that the duration can take. The result
+         * is less than {@code time}, because a member's clock may run up to 10% fast.
          */
         static long shortestNanos(Duration time) {
             return time.toNanos() / 11 * 10;
@@ -65,7 +66,10 @@ public final class Users {
 
     private boolean active;
 
-    /** Creates an instance without any threads. Threads run only in the processes that are passed to {@link #add}. */
+    /**
+     * Creates a workload that has no application threads yet. The threads will run in the simulated processes that are
+     * later passed to {@link #add}.
+     */
     public Users(UserContext context, SplittableRandom random, Rules rules) {
         this.context = context;
         this.random = random;
@@ -99,14 +103,17 @@ public final class Users {
         }
     }
 
-    /** Starts the threads of all current processes, and of every process that is added later. */
+    /**
+     * Starts or restarts the workload. Application threads start in every live process that was added so far, and in
+     * every process that is added later.
+     */
     public void resume() {
         active = true;
         processes.removeIf(UserProcess::hasEnded);
         processes.forEach(this::startThreads);
     }
 
-    /** Makes each thread end after its current operation. */
+    /** Stops the workload: each application thread ends after its current operation. */
     public void finish() {
         active = false;
     }
@@ -146,10 +153,10 @@ public final class Users {
         } catch (RaftException e) {
             context.note(user + " is told " + e.kind() + ", " + e.certainty() + ": " + e.getMessage());
         } catch (StoreException e) {
-            // FUTURE_REVISION is allowed if the cluster was restored from an older state during the operation. The new
-            // cluster derives its first revision number from its wall clock. If that clock is behind, the new revision
-            // numbers are lower than the old ones. A client that asks for an old revision then seems to ask for a
-            // future one.
+            // The error FUTURE_REVISION is allowed if the cluster was restored from an older state during the
+            // operation. The restored cluster derives its first revision number from its wall clock. If that clock is
+            // behind, the new revision numbers are lower than those before the restore. A revision that a client saw
+            // before the restore then seems to lie in the future.
             boolean wentBack = user.generation.isOver && e.kind() == StoreException.Kind.FUTURE_REVISION;
             if (!REFUSALS.contains(e.kind()) && !wentBack) {
                 context.violated(Invariant.STORE_CONTRACT, user + " is refused: " + e.getMessage());
@@ -172,7 +179,7 @@ public final class Users {
                         .thenRun(done));
     }
 
-    /** Sends {@code times} writes at once from a process. */
+    /** Makes a process send a burst of writes to the store. {@code times} is the number of writes. */
     public void writeMany(UserProcess process, int times) {
         for (int i = 0; i < times; i++) {
             Op.Put put = Op.put("crowd", Integer.toString(i));
@@ -184,7 +191,7 @@ public final class Users {
         process.after(Duration.ZERO, () -> process.expectEnd(name, rules.requestTimeout, call.get()));
     }
 
-    /** Reads the shared counter in the store, on a new thread of a process. */
+    /** Starts a thread in {@code process} that reads the counter that all clients share in the store. */
     public void readCounter(UserProcess process) {
         start(process, (user, own) -> maps.readCounter(user));
     }
@@ -210,8 +217,8 @@ public final class Users {
     }
 
     /**
-     * Records that the cluster is replaced by one restored from an older state. {@code calendarMillis} is the
-     * wall-clock time on the new cluster's host.
+     * Records that the cluster is being replaced by a new cluster, which is restored from an older state.
+     * {@code calendarMillis} is the wall-clock time on the new cluster's host.
      */
     public void onNewCluster(long calendarMillis) {
         generation().isOver = true;
@@ -220,7 +227,8 @@ public final class Users {
     }
 
     /**
-     * Tells whether the store is initialized and serves requests. After a restore, this refers to the restored cluster.
+     * Tells whether the current cluster has initialized its store and serves requests. When a restored cluster replaces
+     * the old one, the result is false until the restored cluster has initialized its store too.
      */
     public boolean hasBegun() {
         return journal.clusters() == generations.size();
@@ -233,7 +241,7 @@ public final class Users {
         return holds.keysOfDead(journal.keys());
     }
 
-    /** Returns the lock keys in the store that do not belong to a current, valid holder. */
+    /** Returns the leftover lock keys: those that are still in the store although no client validly holds them. */
     public List<String> abandonedKeys() {
         return keysIn(Span.prefix(LockOperations.PREFIX))
                 .filter(key -> !holds.isHeld(key))
@@ -250,25 +258,32 @@ public final class Users {
         return journal.keys().ascending(span).stream().map(KeyValue::key);
     }
 
-    /** Describes the open watches that have not yet reported the latest change. */
+    /**
+     * Returns a description of each client's watch that is still open but has not caught up with the store's changes.
+     */
     public List<String> laggingWatches() {
         return watches.lagging();
     }
 
-    /** Returns one history of all map operations of this run, including those before a restore of the cluster. */
+    /**
+     * Returns the history of all client operations on the store's maps, for the linearizability check. This single
+     * history covers the whole run, even if the cluster was restored from an older state.
+     */
     public History<MapModel.Input, String> mapHistory() {
         return maps.history();
     }
 
     /**
-     * Returns the histories of the counter operations: one for the original cluster, and one for each cluster restored
-     * from an older state.
+     * Returns the histories of the clients' operations on their shared counter, for the linearizability check. There is
+     * one history for the original cluster, and one for each cluster that was restored from an older state.
      */
     public List<History<Counter.Input, Long>> counterHistories() {
         return generations.stream().map(generation -> generation.counterHistory).toList();
     }
 
-    /** Returns the histories of the maps and of the counters in one list. */
+    /**
+     * Returns all histories for the linearizability check: those of {@code counterHistories} and {@code mapHistory}.
+     */
     public List<History<?, ?>> histories() {
         List<History<?, ?>> all = new ArrayList<>(counterHistories());
         all.add(mapHistory());

@@ -37,13 +37,17 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The network between simulated hosts. Members perform the same handshake as in production, and then exchange frames,
- * each a batch of encoded Raft messages. Frames are lost, delayed, duplicated, reordered, replayed or damaged as the
- * {@link Conditions} say, and links can be cut in one direction. Snapshots travel in chunks from one snapshot store to
- * the other, and remote calls as a request and a reply.
+ * The network between simulated hosts. Members perform the same handshake as in production, and then exchange frames. A
+ * frame is a batch of encoded Raft messages. The {@link Conditions} determine how often frames are lost, delayed,
+ * duplicated, reordered, replayed or damaged. A link between two hosts can also be cut, in each direction separately. A
+ * snapshot travels in chunks from the sender's snapshot store to the receiver's. A remote call travels as one request
+ * and one reply.
  */
 public final class SimulatedNetwork {
-    /** The faults that affect all links. The {@code int} fields are probabilities in thousandths. */
+    /**
+     * The fault settings for the whole network. Each {@code int} field is the probability of one kind of fault, in
+     * thousandths.
+     */
     public static final class Conditions {
         public int lost;
         public int doubled;
@@ -54,7 +58,7 @@ public final class SimulatedNetwork {
         long slowNanos = 50_000_000;
     }
 
-    /** Is told about the members' traffic, in order to check it. */
+    /** A listener through which a checker sees the Raft messages and snapshots that members send. */
     public interface Observer {
         /** Called when a member sends a Raft message. */
         default void onSend(Message message) {}
@@ -67,7 +71,7 @@ public final class SimulatedNetwork {
     private static final int MAX_OFFERS = 200;
     private static final long RETRY_NANOS = 1_000_000;
 
-    /** How often a member reopens its stream to each peer, as if the previous stream had broken. */
+    /** The interval at which a member repeats its handshake with each peer, as if their connection had broken. */
     private static final long STREAM_NANOS = 2_000_000_000;
 
     private static final int CHUNK_BYTES = 4_096;
@@ -87,7 +91,10 @@ public final class SimulatedNetwork {
         /** The maximum extra delay of this link; 0 if it is not slowed down. */
         private long slowNanos;
 
-        /** The time of this link's last reset. Frames and calls that were in flight at that time are lost. */
+        /**
+         * The simulated time at which this link's connections were last reset. Frames and remote calls that were in
+         * flight at that time are lost.
+         */
         private long resetAtNanos = Long.MIN_VALUE;
 
         Link(String to) {
@@ -108,10 +115,10 @@ public final class SimulatedNetwork {
     private final Codec<Message> codec = Dialect.NATIVE.codec().messages();
     private final Map<String, Endpoint> endpoints = new HashMap<>();
 
-    /** All links, by the address of the sender and then by that of the receiver. */
+    /** All links. The outer key is the sender's address, and the inner key is the receiver's address. */
     private final Map<String, Map<String, Link>> links = new HashMap<>();
 
-    /** The links that have carried frames, in the order of their first frames. */
+    /** The links that have carried at least one frame of messages, in the order in which they were first used. */
     private final List<Link> used = new ArrayList<>();
 
     private final Set<OpenCall> openCalls = new LinkedHashSet<>();
@@ -141,12 +148,12 @@ public final class SimulatedNetwork {
         forEachLink(link -> link.slowNanos = 0);
     }
 
-    /** Restores the normal {@link Conditions}. Faults of single links remain. */
+    /** Ends the network-wide faults by restoring the default {@link Conditions}. Cut or slowed links stay that way. */
     public void resetConditions() {
         conditions = new Conditions();
     }
 
-    /** Repairs both directions between two addresses, and removes their extra delays. */
+    /** Repairs the link between two addresses in both directions, so that it is neither cut nor slowed down. */
     public void heal(String one, String other) {
         for (Link link : List.of(link(one, other), link(other, one))) {
             link.cut = false;
@@ -155,9 +162,9 @@ public final class SimulatedNetwork {
     }
 
     /**
-     * Tells whether a peer has tried to connect to the member at an address. If no member listens there now, this
-     * refers to the last member that did. An attempt counts only if the handshake named that member's id as the
-     * receiver.
+     * Tells whether any peer has tried to connect to the member that most recently listened at {@code address}. That
+     * member need not be running any more. An attempt counts only if the peer's handshake was addressed to that
+     * member's id.
      */
     public boolean wasCalledByPeer(String address) {
         Endpoint endpoint = endpoints.get(address);
@@ -177,8 +184,8 @@ public final class SimulatedNetwork {
     }
 
     /**
-     * Tells the peers and callers of an address that its process has ended, as the host's operating system would by
-     * closing the connections.
+     * Reports that the process at {@code address} has ended, as its operating system would by closing its connections.
+     * Pending remote calls to that address fail, and the other members are told that their connections are gone.
      */
     public void ended(String address) {
         breakCall(call -> call.address.equals(address));
@@ -193,8 +200,8 @@ public final class SimulatedNetwork {
     }
 
     /**
-     * Cuts one direction like a firewall that rejects packets: connections are reset, and the sender's next attempt to
-     * connect is refused.
+     * Blocks the traffic from {@code from} to {@code to}, like a firewall that rejects packets. Existing connections
+     * are reset, and the sender's next attempt to connect is refused.
      */
     public void refuse(String from, String to) {
         cut(from, to);
@@ -218,8 +225,9 @@ public final class SimulatedNetwork {
     }
 
     /**
-     * Delivers the recent frames to an address again, each at a random time within {@code nanos}. They arrive even over
-     * a cut link, like frames that were already in flight when it was cut.
+     * Delivers duplicates of the frames that were recently sent to {@code address}. Each duplicate arrives after a
+     * random delay of up to {@code nanos}. Duplicates arrive even over a cut link, as if they had been in flight before
+     * the cut.
      */
     public void replay(String address, long nanos) {
         for (Link link : used) {
@@ -253,8 +261,8 @@ public final class SimulatedNetwork {
     }
 
     /**
-     * Returns a member's handler for the RPCs of raftify, another Raft library with which Coracle is compatible.
-     * Returns null if no member listens at the address.
+     * Returns the handler with which the member at {@code address} serves RPCs in the protocol of raftify. Raftify is
+     * another Raft library, with which Coracle is compatible. Returns null if no member listens at the address.
      */
     @Nullable
     public RaftServiceHandler service(String address) {
@@ -262,7 +270,10 @@ public final class SimulatedNetwork {
         return endpoint == null ? null : endpoint.binding.raftServiceHandler();
     }
 
-    /** Returns a hash of all messages that have arrived, and of their times of arrival. */
+    /**
+     * Returns a fingerprint for checking that two runs behaved identically. It is a hash of all delivered messages and
+     * their arrival times.
+     */
     public long trace() {
         return trace;
     }
@@ -288,14 +299,15 @@ public final class SimulatedNetwork {
     }
 
     Network bind(SimProcess process, World.Binding binding) {
-        // Forget the pending calls of processes that have ended. They are never answered, and would keep those
-        // processes in memory.
+        // Forget the pending remote calls whose calling process has ended. Such calls are never answered, and would
+        // keep the ended process in memory.
         openCalls.removeIf(call -> call.caller.hasEnded());
         if (binding.dialect() != Dialect.NATIVE) {
             throw new IllegalArgumentException(
                     "dialect: " + binding.dialect() + " cannot be simulated, only NATIVE can");
         }
-        // A host that comes back after a power cut resets the connections of its earlier processes.
+        // Fail the calls that still wait for an earlier process at this address. A real host also resets such stale
+        // connections when it comes back after a power cut.
         breakCall(call -> call.address.equals(process.host().address()));
         Endpoint endpoint = new Endpoint(process, binding);
         endpoints.put(process.host().address(), endpoint);
@@ -460,7 +472,8 @@ public final class SimulatedNetwork {
         } catch (RuntimeException e) {
             responder.unknown(String.valueOf(e.getMessage()));
         } catch (BugError e) {
-            // Report the Error to the member as a failure, as the real transport does when an RPC handler throws one.
+            // Tell the receiving member that it has failed. The real transport does the same when an RPC handler throws
+            // an Error.
             target.binding.listener().failed(e);
         }
     }
@@ -488,7 +501,7 @@ public final class SimulatedNetwork {
         private final List<Transfer> incoming = new ArrayList<>();
         private final Map<Long, RefusalCode> refusedBy = new HashMap<>();
 
-        /** For each peer id, the connection state that was last reported to the member: true for connected. */
+        /** For each peer id, whether this endpoint last told its own member that the peer is connected. */
         private final Map<Long, Boolean> connected = new HashMap<>();
 
         private @Nullable Inbound inbound;
@@ -552,8 +565,8 @@ public final class SimulatedNetwork {
         }
 
         /**
-         * Performs a handshake with a peer now, and again periodically. This imitates a real member, which connects
-         * even when it has nothing to send, so that its peers learn that it exists.
+         * Performs a handshake with a peer now, and repeats the handshake periodically. This imitates a real member,
+         * which connects even when it has nothing to send, in order to make itself known to its peers.
          */
         private void openStream(long id, String address) {
             if (closed || !address.equals(peers.get(id))) {
@@ -606,8 +619,8 @@ public final class SimulatedNetwork {
             }
             events.after(delay(), () -> {
                 Endpoint target = listening(address);
-                // Besides Raft messages, members send each other small messages called notes. Notes use the same
-                // stream, so they too arrive only if the peer accepts the stream's handshake.
+                // A note is a small message between members that is not part of Raft. Notes share a connection with
+                // Raft messages, so a note also arrives only if the peer accepts that connection's handshake.
                 if (target != null && !isCut(process.host().address(), address) && shakeHands(target, to)) {
                     target.process.arrives(0, () -> {
                         Inbound in = target.inbound;
@@ -691,7 +704,8 @@ public final class SimulatedNetwork {
                 return;
             }
             if (broken) {
-                // This frame was damaged, but happens to decode. Drop it anyway, as a real link's checksum would.
+                // The simulation damaged this frame, but its messages still decoded. Drop the frame anyway, because a
+                // checksum would catch the damage on a real network.
                 lose(to);
                 return;
             }
@@ -714,8 +728,9 @@ public final class SimulatedNetwork {
         }
 
         /**
-         * Performs the handshake of a stream, and returns whether both ends accept it. The simulation repeats it before
-         * each frame, as if the stream broke every time.
+         * Performs the handshake that opens a connection from this member to {@code target}, and returns whether both
+         * members accept the connection. The simulation repeats the handshake before each frame of messages, as if the
+         * connection broke every time.
          */
         private boolean shakeHands(Endpoint target, long to) {
             Handshake handshake = new Handshake(
@@ -726,9 +741,10 @@ public final class SimulatedNetwork {
                     binding.incarnation(),
                     to,
                     advertised,
-                    // `starts` identifies the recent startups of the sending member, so that the peer can detect a
-                    // copied data directory. Leave it out if the sender's process has ended. This handshake is then
-                    // simulated only for a frame still in flight, and the peer accepted that frame's stream earlier.
+                    // `starts` identifies the sender's recent startups, so that the receiver can detect a copied data
+                    // directory. Send an empty list if the sender's process has ended. In that case the handshake
+                    // exists only to deliver a frame that is still in flight. In a real network, the receiver would
+                    // have accepted that frame's connection earlier.
                     process.hasEnded() ? List.of() : starts,
                     binding.admission().clusterName(),
                     binding.admission().clusterKind());
@@ -882,9 +898,9 @@ public final class SimulatedNetwork {
         }
 
         /**
-         * The transfer of a snapshot from this member to a peer. The transfer is aborted if the peer starts to receive
-         * another snapshot, from a later term. The gRPC transport does the same. The transfer is not aborted if the
-         * sender loses leadership, because older versions of Coracle keep sending in that case.
+         * The transfer of a snapshot from this member to a peer. As in the real gRPC transport, the transfer is aborted
+         * if the peer starts to receive another snapshot from a later term. The transfer continues if the sender loses
+         * leadership, because older versions of Coracle keep sending in that case.
          */
         private final class Transfer {
             private final Message.InstallSnapshot install;
@@ -980,7 +996,7 @@ public final class SimulatedNetwork {
             try {
                 source.close();
             } catch (IOException e) {
-                // The source was only read, so a failure to close it loses nothing.
+                // Ignore the exception. The snapshot was only read, so no data is lost if closing it fails.
             }
         }
     }
