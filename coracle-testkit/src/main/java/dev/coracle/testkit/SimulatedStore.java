@@ -44,14 +44,17 @@ public final class SimulatedStore implements AutoCloseable {
         }
     }
 
-    /** Returns the cluster of the store's members, to inject faults, restart members and let time pass. */
+    /**
+     * Returns the simulated cluster in which the store runs. Use it to inject faults, restart members and let simulated
+     * time pass.
+     */
     public SimulatedCluster<?, ?> cluster() {
         return cluster;
     }
 
     /**
-     * Returns the store of the member on a host. If that member is still starting, simulated time passes until it has
-     * started.
+     * Returns the {@code Store} that is embedded in the member on a host. If that member is still starting, simulated
+     * time passes until the member has started.
      *
      * @throws IllegalStateException if no member runs on the host
      */
@@ -59,7 +62,10 @@ public final class SimulatedStore implements AutoCloseable {
         return stores.member(host);
     }
 
-    /** Starts a client process on a new host, and returns a {@code Store} that connects from there to all members. */
+    /**
+     * Starts a client process on a new host, and returns that client's {@code Store}. The client knows the addresses of
+     * all members.
+     */
     public Store connect() {
         return stores.connect(processes.bootClient());
     }

@@ -9,8 +9,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable list that shares all but its last element with the list from which it was made, so that appending takes
- * constant time. A comparison of two chains stops at their shared part, usually after one or two elements.
+ * An immutable list to which an element can be appended in constant time. Appending creates a new chain that holds the
+ * new element and points to the old chain. Two chains are compared from their ends backwards, and only until they reach
+ * a chain that both point to. That usually takes one or two steps.
  */
 final class Chain<V> extends AbstractList<V> {
     private final @Nullable Chain<V> front;
@@ -18,8 +19,8 @@ final class Chain<V> extends AbstractList<V> {
     private final int size;
     private final int hash;
     /**
-     * Caches the last successful {@link Prefix#fits} check of this list, so that later checks can skip these elements.
-     * Holds the {@link Prefix} of that check, or null if there was none.
+     * The {@link Prefix} for which {@link Prefix#fits} most recently accepted this chain, or null if none has. When
+     * that {@code Prefix} checks a longer chain built on this one, it can skip the elements of this chain.
      */
     private @Nullable Prefix<V> fitted;
 
@@ -38,7 +39,10 @@ final class Chain<V> extends AbstractList<V> {
         return new Chain<>(this, element, size + 1, 31 * hash + Objects.hashCode(element));
     }
 
-    /** Takes time in proportion to the distance from the end of the list. Use the iterator to visit all elements. */
+    /**
+     * Returns the element at an index by walking backwards from the end of the list, which takes linear time. To visit
+     * all elements, use the iterator instead.
+     */
     @Override
     public V get(int index) {
         Objects.checkIndex(index, size);
@@ -106,8 +110,8 @@ final class Chain<V> extends AbstractList<V> {
     }
 
     /**
-     * A fixed list against which many {@link Chain} lists are compared. A {@code Chain} <em>fits</em> if it is a prefix
-     * of the fixed list, or the fixed list is a prefix of it.
+     * Tests many chains against one fixed list. A {@link Chain} <em>fits</em> if the chain is a prefix of the fixed
+     * list, or the fixed list is a prefix of the chain.
      */
     static final class Prefix<V> {
         private final List<V> elements;

@@ -13,8 +13,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Draws the operations that make a history non-linearizable as a self-contained HTML page, together with concurrent
- * operations on the same key or object. Each client has a row, and each operation is a bar from its call to its end.
+ * Draws a timeline that shows why a history is not linearizable. The result is a self-contained HTML page. The timeline
+ * shows the offending operations, and the operations that ran concurrently on the same key or object. Each client has a
+ * row, and each operation is a bar that reaches from the operation's call to its end.
  */
 public final class HistoryPicture {
     private static final int MAX_SHOWN = 200;
@@ -66,8 +67,8 @@ public final class HistoryPicture {
     }
 
     /**
-     * The call or the end of an operation. At equal times calls sort first, so operations that touch are drawn
-     * overlapping.
+     * The time at which an operation was called or ended. A call sorts before an end with the same time. So if one
+     * operation is called just when another ends, their bars overlap.
      */
     private record Moment(long time, boolean isEnd) implements Comparable<Moment> {
         @Override
@@ -76,7 +77,7 @@ public final class HistoryPicture {
         }
     }
 
-    /** The bar that draws one operation, with its texts, its row and its extent in time. */
+    /** The rectangle that represents one operation in the timeline, with its label, tooltip, row and time span. */
     private static final class Bar {
         final String label;
         final String tip;
@@ -123,8 +124,8 @@ public final class HistoryPicture {
     }
 
     /**
-     * Returns bars for the non-linearizable operations, for those concurrent with them, and for a few earlier ones.
-     * Each bar is clipped to the time range of the picture.
+     * Returns a bar for each operation to draw: the non-linearizable operations, the operations concurrent with them,
+     * and a few earlier operations. A bar is cut off where it extends beyond the time range shown.
      */
     private static <I, O extends @Nullable Object> List<Bar> bars(WrongPart<I, O> wrong) {
         Set<Operation<I, O>> inPart = new HashSet<>(wrong.operations());
@@ -198,8 +199,9 @@ public final class HistoryPicture {
     }
 
     /**
-     * Opens an SVG element and draws the rows' backgrounds. With {@code isNames} it also draws the clients' names and
-     * closes the element; otherwise the caller goes on to add the bars.
+     * Begins one of the picture's two SVG elements, and draws the background of each client's row. If {@code isNames}
+     * is true, the element is the column of client names, and this method completes it. Otherwise the element is the
+     * timeline, and the caller must add the bars and the closing tag.
      */
     private void drawRows(Map<String, List<List<Bar>>> rows, int width, int height, boolean isNames) {
         svg.append("<svg class=\"%s\" width=\"%d\" height=\"%d\" role=\"img\">%n"
@@ -221,7 +223,10 @@ public final class HistoryPicture {
         svg.append(isNames ? "</svg>\n" : "");
     }
 
-    /** Groups the bars by client, and spreads each client's bars over as many lines as are needed to avoid overlaps. */
+    /**
+     * Arranges the bars in one row per client. A row is a list of lines: if bars of one client overlap in time, they go
+     * on separate lines.
+     */
     private static Map<String, List<List<Bar>>> rows(List<Bar> bars) {
         Map<String, List<List<Bar>>> rows = new LinkedHashMap<>();
         bars.stream()
@@ -247,8 +252,8 @@ public final class HistoryPicture {
     }
 
     /**
-     * Computes an x coordinate for the start and end of each bar. The coordinates keep the order in time but are not to
-     * scale, so that each bar is wide enough for its label.
+     * Computes the x coordinates of the start and end of each bar. A later time is always further right, but distances
+     * are not proportional to time: they are stretched so that each bar is wide enough for its label.
      */
     private static Map<Moment, Integer> places(List<Bar> bars) {
         TreeSet<Moment> times = new TreeSet<>();

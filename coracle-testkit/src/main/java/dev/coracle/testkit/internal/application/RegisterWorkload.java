@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * A workload of puts, compare-and-sets, appends, additions and reads on a few keys of a {@link RegisterMachine}. No
- * value is put or appended twice.
+ * A workload of puts, compare-and-sets, appends, counter increments and reads on a few keys of a
+ * {@link RegisterMachine}. Every value that is put or appended is unique, so a read shows which write it has seen.
  */
 public final class RegisterWorkload implements Workload<String, String, RegisterMachine> {
     private static final int REGISTERS = 4;

@@ -6,14 +6,17 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A workload's command or result, together with the number of its request. The simulation uses the number to follow a
- * request through the cluster.
+ * Wraps a workload's command or result with a number that uniquely identifies the client's request. The simulation uses
+ * the number to follow the request through the cluster.
  *
- * @param value the command or result; null for a query, for a write that changes nothing, and for a null result
+ * @param value the command or result; null if the request is a query or a no-op command, or if the result is null
  */
 public record Numbered<T extends @Nullable Object>(
         int number, @Nullable T value) {
-    /** The length of the encoded header: the request's number, and a flag that says whether a value follows. */
+    /**
+     * The length of the header that precedes the encoded value. The header holds {@code number}, and one byte that
+     * tells whether {@code value} is null.
+     */
     public static final int HEAD_BYTES = Integer.BYTES + 1;
 
     public static <T extends @Nullable Object> Codec<Numbered<T>> codec(Codec<T> values) {

@@ -7,8 +7,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Checks that what a client is told about a command (applied, or certainly not applied) agrees with what the members
- * did. Commands are identified by their request numbers.
+ * Checks that clients are told the truth about their commands. A command reported as applied must have been applied by
+ * a member, and a command reported as certainly not applied must never be applied. Each command is identified by the
+ * unique number that the simulation gave it.
  */
 public final class CommandLedger {
     private final ViolationSink violations;
@@ -17,8 +18,8 @@ public final class CommandLedger {
     private final Map<Integer, Long> indexes = new HashMap<>();
 
     /**
-     * For each command whose client was told that it was certainly not applied, the exception that said so. A retry
-     * removes the command from this map.
+     * The commands that were reported to their clients as certainly not applied, each with the exception that the
+     * client received. A command is removed from this map when its client sends it again.
      */
     private final Map<Integer, RaftException> refusals = new HashMap<>();
 
@@ -28,7 +29,7 @@ public final class CommandLedger {
         this.violations = violations;
     }
 
-    /** The highest log index of a command that was acknowledged to its caller. */
+    /** Returns the highest log index among the commands whose clients have received a successful result. */
     public long acknowledgedIndex() {
         return acknowledgedIndex;
     }
@@ -60,7 +61,10 @@ public final class CommandLedger {
         }
     }
 
-    /** Records that the caller sends a command again, so that the command may be applied despite an earlier refusal. */
+    /**
+     * Records that a client sends a command again. The command may now be applied, even if an earlier attempt was
+     * reported as certainly not applied.
+     */
     public void onRetry(int command) {
         refusals.remove(command);
     }

@@ -54,27 +54,38 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members of one Raft cluster, each in a process on its own host. This class starts the members, records how they
- * ended, and checks their invariants after each step.
+ * Runs the members of one simulated Raft cluster, each in a process on its own host. This class starts the members and
+ * records why each one stopped. It also checks a member's invariants each time that the member's process has run a
+ * task.
  */
 public final class Cluster<C, R extends @Nullable Object> implements AutoCloseable {
-    /** How long the process of a stopped member lives on, so that its threads can deliver the last answers. */
+    /**
+     * How long a process stays alive after its member has stopped. In this time the process delivers the member's last
+     * answers to the callers that are waiting for them.
+     */
     private static final long LAST_ANSWERS_NANOS = 1_000_000;
 
     /**
-     * How long {@link #removeDirectory} pauses a member. A member checks periodically that its log files still exist.
-     * The pause is long enough for the next check to become due, even if the host's clock runs slow.
+     * How long {@link #removeDirectory} pauses a member whose data directory it has deleted. A member checks
+     * periodically that its log files still exist. The pause is longer than the interval between those checks, even on
+     * a slow clock, so the member notices the deletion as soon as it resumes.
      */
     private static final Duration FILE_CHECK_DELAY = Duration.ofMillis(20);
 
-    /** The default size of a log segment. It is small, because all simulated disks share the heap of one test. */
+    /**
+     * The default size of one file of a member's Raft log. The size is small because all simulated disks are kept in
+     * the test JVM's heap.
+     */
     private static final int SEGMENT_BYTES = 4 << 20;
 
     private static final long WATCH_NANOS = 700_000_000;
     private static final long MAX_PENDING_BYTES = 64 << 20;
     private static final int MAX_OUTSTANDING_WRITES = 4_096;
 
-    /** The state of the member on one host. Most fields are reset each time that a member starts there. */
+    /**
+     * What the simulation tracks about the member on one host. Most fields are reset each time that a member starts on
+     * that host.
+     */
     private final class MemberState {
         private final Host host;
         private StateMachineChecker<C, R>.@Nullable CheckedMachine machine;
@@ -86,7 +97,7 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
         private final Set<String> snapshots = new HashSet<>();
         private boolean starting;
 
-        /** The id of the last member that ran on this host; 0 if none has. */
+        /** The id of the member that runs on this host, or that ran here most recently; 0 if no member has run here. */
         private long id;
 
         private boolean damaged;
@@ -120,7 +131,7 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
      * Creates a cluster in which no member runs yet.
      *
      * @param machines creates an empty state machine each time that a member starts on a host
-     * @param settings changes the configuration of each member
+     * @param settings adjusts a member's {@code RaftBuilder} before each start of that member
      */
     public Cluster(
             Processes processes,
@@ -153,24 +164,34 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
         return states.computeIfAbsent(processes.host(host), MemberState::new);
     }
 
-    /** Sets an action that runs once, when a leader next sends {@code TimeoutNow} and before that message arrives. */
+    /**
+     * Sets an action that runs once, in the middle of the next leadership transfer: after the leader has sent
+     * {@code TimeoutNow}, and before that message arrives.
+     */
     public void setAtHandover(Runnable action) {
         atHandover = action;
     }
 
-    /** Sets the function that creates a member's builder, for applications whose configuration depends on the host. */
+    /**
+     * Sets the function that creates the {@code RaftBuilder} for each member that starts. The function receives the
+     * member's host, so it can configure each host differently.
+     */
     public void setBuilders(BiFunction<Host, StateMachine<C, R>, RaftBuilder<C, R, StateMachine<C, R>>> value) {
         builders = value;
     }
 
     /**
-     * Sets a callback that gets the host's number each time that a member has started. It runs in the member's process.
+     * Sets a callback that is called each time that a member has started. The callback receives the number of the
+     * member's host, and runs in the member's simulated process.
      */
     public void setAfterStart(IntConsumer action) {
         afterStart = action;
     }
 
-    /** Makes the members that start from now on keep their state on their simulated disks. */
+    /**
+     * Switches to on-disk state machines. Each member that starts after this call keeps its state machine's data on its
+     * host's simulated disk instead of in memory.
+     */
     public void setDiskMachines(DiskMachines value) {
         diskMachines = value;
     }
@@ -211,9 +232,10 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
     }
 
     /**
-     * Starts a member that joins the cluster on the hosts {@code others}, or resumes from the data on its disk.
+     * Starts a member on {@code host}. If the host's disk has data, the member resumes from that data. Otherwise the
+     * member asks to join the cluster that runs on the hosts {@code others}.
      *
-     * @param replaces the id of the member whose place the new one takes, or 0
+     * @param replaces the id of an existing member that the joining member replaces, or 0 to replace none
      */
     public void startJoining(int host, List<Integer> others, long replaces) {
         start(
@@ -278,8 +300,9 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
     }
 
     /**
-     * If the machine is a {@link DiskStateMachine}, wraps it so that it runs in a real temporary directory until the
-     * host's process ends. Otherwise returns it unchanged.
+     * Makes a state machine usable in the simulation. A {@link DiskStateMachine} needs real files, so this method
+     * returns a wrapper that gives it a real temporary directory until the host's process ends. Any other state machine
+     * is returned unchanged.
      */
     public <A, B extends @Nullable Object> StateMachine<A, B> adapt(Host host, StateMachine<A, B> machine) {
         if (!(machine instanceof DiskStateMachine<A, B> onDisk)) {
@@ -314,7 +337,10 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
         }
     }
 
-    /** Begins to close the member on a host in an orderly way, by {@link Raft#close}. */
+    /**
+     * Starts an orderly shutdown of the member on a host by calling {@link Raft#close}. Does not wait for the shutdown
+     * to finish.
+     */
     public void close(int host) {
         MemberState state = state(host);
         Raft<C, R, StateMachine<C, R>> raft = state.raft;
@@ -329,22 +355,22 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
 
     /**
      * Deletes the data directory of a running member, as an operator might by mistake. A member checks periodically
-     * that its log files exist. This method pauses the member until that check is due, so that it notices the loss
-     * before it acknowledges anything else.
+     * that its log files exist. This method pauses the member until its next check is due, so that the member notices
+     * the deletion before it acknowledges any new entry.
      */
     public void removeDirectory(int host) {
         MemberState state = state(host);
         RaftNode node = node(host);
         if (node != null) {
-            // Let the RaftChecker read the log one last time. After the deletion, the member may still acknowledge
-            // entries that it synced earlier. The checker must know that those entries were durable.
+            // Let the RaftChecker read the member's log before the log is deleted. The member may later acknowledge
+            // entries that it synced before the deletion, and the checker must know that they were on disk.
             var unused = raftChecker.refreshed(node.id());
         }
         state.host.disk().remove(MemberFiles.DIRECTORY);
         processes.pause(host, FILE_CHECK_DELAY);
     }
 
-    /** Kills all processes, and removes the temporary directories of state machines on disk. */
+    /** Kills all simulated processes, and deletes the real temporary directories that on-disk state machines used. */
     @Override
     public void close() {
         try (realFiles) {
@@ -363,27 +389,33 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
         return processes.isUp(host) ? state(host).raft : null;
     }
 
-    /** Returns a name for the member on a host. The name changes each time that the member restarts. */
+    /**
+     * Returns a name for the member on a host. The name changes with each restart, so that a history can tell the
+     * answers given before a restart from those given after it.
+     */
     public String runName(int host) {
         return host + " in its run " + state(host).starts;
     }
 
-    /** Returns the exception with which the last start on a host failed, or null if that start did not fail. */
+    /** Returns the exception thrown by the latest attempt to start a member on a host, or null if it threw none. */
     public @Nullable Throwable startFailure(int host) {
         return state(host).startFailure;
     }
 
-    /** Returns why the last member on a host stopped, or null if it still runs or its process was killed. */
+    /**
+     * Returns why the most recently started member on a host has stopped. Returns null if that member is still running,
+     * or if its process was killed before the member could report a reason.
+     */
     public @Nullable StopReason stopReason(int host) {
         return state(host).stopReason;
     }
 
-    /** Returns the id of the last member that ran on a host, or 0 if none has. */
+    /** Returns the id of the member that runs on a host, or that ran there most recently; 0 if no member has. */
     public long id(int host) {
         return state(host).id;
     }
 
-    /** Returns the host whose last member had this id, or -1 if there is no such host. */
+    /** Returns the host whose current or most recent member has this id, or -1 if there is no such host. */
     public int hostOf(long id) {
         return IntStream.range(0, processes.hosts())
                 .filter(host -> id(host) == id)
@@ -406,7 +438,10 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
         return process == null ? null : process.node();
     }
 
-    /** Returns the state machine of the process on a host, or null if the host is down. */
+    /**
+     * Returns the state machine of the member on a host, in its checking wrapper. Returns null if no process runs on
+     * the host.
+     */
     public StateMachineChecker<C, R>.@Nullable CheckedMachine machine(int host) {
         return processes.isUp(host) ? state(host).machine : null;
     }
@@ -416,7 +451,8 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
     }
 
     /**
-     * Returns the leader's host, or -1 if no member leads. If several believe that they lead, the highest term counts.
+     * Returns the leader's host, or -1 if there is no leader. If several members believe that they lead, returns the
+     * host of the one with the highest term.
      */
     public int leader() {
         int leader = -1;
@@ -439,12 +475,15 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
         return elections;
     }
 
-    /** Opens a client that knows the addresses of all hosts. It runs in a new process, on a host without a member. */
+    /** Opens a client that knows the addresses of all hosts. The client runs in a new process on a separate host. */
     public RaftClient<C, R> openClient() {
         return openClient(true);
     }
 
-    /** Like {@link #openClient()}, with a value for {@link RaftClient.Builder#repeatLostQueries}. */
+    /**
+     * Like {@link #openClient()}, but lets the caller choose whether the client sends a query again when the leader
+     * dies without answering. See {@link RaftClient.Builder#repeatLostQueries}.
+     */
     public RaftClient<C, R> openClient(boolean repeatLostQueries) {
         return RaftClient.builder(commands, results)
                 .repeatLostQueries(repeatLostQueries)
@@ -453,8 +492,8 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
     }
 
     /**
-     * Sends a request to the member on a host without waiting for the answer. Returns false if no member runs there, or
-     * if it does not know the cluster's membership yet.
+     * Sends a request to the member on a host, without waiting for the answer. Returns false and sends nothing if no
+     * member runs there, or if the member does not know the cluster's membership yet.
      */
     public boolean onMember(int host, String call, Function<Raft<?, ?, ?>, CompletableFuture<?>> request) {
         Raft<?, ?, ?> raft = member(host);
@@ -466,8 +505,8 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
     }
 
     /**
-     * Returns the leader's status as text for an error message, or the empty string if no leader answers. Lets time
-     * pass.
+     * Returns the leader's status as text for an error message, or the empty string if no leader answers. Simulated
+     * time passes while this method waits for the answer.
      */
     public String leaderStatus() {
         int leader = leader();
@@ -523,7 +562,7 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
                 .anyMatch(text::contains);
     }
 
-    /** Checks a member's invariants after each step of its process. */
+    /** Checks a member's invariants. Called each time that the member's process has run a task. */
     @SuppressWarnings("ReferenceEquality") // A node publishes a new view only when something has changed.
     private void afterTurn(int host, MemberState state, SimProcess process) {
         RaftNode node = process.node();
@@ -563,8 +602,8 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
     }
 
     /**
-     * Periodically checks a member: it must answer a status request, have a bounded backlog, and have the same snapshot
-     * files as the other members.
+     * Periodically checks three things about a member: it answers a status request, its pending requests and writes
+     * stay within fixed limits, and its snapshots equal those that other members took at the same log index.
      */
     private void watch(int host, MemberState state, SimProcess process, RaftNode node) {
         process.after(WATCH_NANOS, () -> {
@@ -602,13 +641,16 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
         });
     }
 
-    /** Records whether a fault has damaged a host's disk. Only then may its member report damaged files. */
+    /**
+     * Records whether a fault has damaged a host's disk. If a member reports damaged files on a disk that is not marked
+     * as damaged, the run fails.
+     */
     public void setDamaged(int host, boolean damaged) {
         state(host).damaged = damaged;
         state(host).snapshots.clear();
     }
 
-    /** Returns the total number of member starts on all hosts, including restarts. */
+    /** Returns how often a member has been started, summed over all hosts. Restarts count too. */
     public long starts() {
         return states.values().stream().mapToLong(state -> state.starts).sum();
     }
@@ -629,8 +671,9 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
     }
 
     /**
-     * Replaces a host's disk by {@code copy}, which was copied from member {@code id}. The copy may lack votes and
-     * entries that the member has acknowledged, so the checks that rely on those are turned off.
+     * Replaces a host's disk with {@code copy}, an earlier copy of the disk of member {@code id}. The copy may lack
+     * votes and log entries that the member stored later. So this method turns off the checks that assume that a member
+     * never forgets a vote or an entry.
      */
     public void putCopy(int host, SimDisk copy, long id) {
         state(host).host.replaceDisk(copy);
@@ -642,7 +685,7 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
         return raftChecker;
     }
 
-    /** Observes the network, and passes each Raft message and snapshot transfer to the invariant checkers. */
+    /** Observes the simulated network, and reports Raft messages and snapshot transfers to the invariant checkers. */
     private final class Traffic implements SimulatedNetwork.Observer {
         @Override
         public void onSend(Message message) {

@@ -15,13 +15,13 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * The processes that use a simulated store: its members, and some remote clients. A client process that ends is
- * replaced by a new one.
+ * Keeps track of the simulated processes that have opened a {@code Store}. Each process either runs a cluster member or
+ * is a remote client. This class also starts new client processes to replace those that have ended.
  */
 public final class StoreProcesses {
     /**
-     * How long closing a store may take: two seconds to wait for the cluster's answer, and two more to close the
-     * process's member.
+     * The time limit for {@code Store.close}. That call may wait two seconds for an answer from the cluster, and two
+     * more seconds for the member in its own process to shut down.
      */
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(4);
 
@@ -32,7 +32,7 @@ public final class StoreProcesses {
     private final Consumer<UserProcess> onStart;
     private final List<StoreProcess> all = new ArrayList<>();
 
-    /** For each remote client process, the member addresses that it was given at its start. */
+    /** For each remote client process, the member addresses that the client was configured with. */
     private final Map<StoreProcess, List<String>> connected = new LinkedHashMap<>();
 
     public StoreProcesses(StoreCluster stores, int connections, Consumer<UserProcess> onStart) {
@@ -60,7 +60,7 @@ public final class StoreProcesses {
         return running().stream().filter(connected::containsKey).toList();
     }
 
-    /** Passes the process of the member on a host to an action. Does nothing if no member runs there. */
+    /** Calls {@code action} with the process that runs the member on a host. Does nothing if no member runs there. */
     public void onMember(int host, Consumer<UserProcess> action) {
         running().stream()
                 .filter(each -> each.process().host().equals(processes.host(host)))
@@ -68,8 +68,8 @@ public final class StoreProcesses {
     }
 
     /**
-     * Replaces the remote client processes that have ended or can no longer reach the cluster. A client counts as
-     * unable to reach it, and is killed, if it was given the address of none of the {@code members}.
+     * Starts new remote client processes to replace those that have ended. First kills each client that knows none of
+     * the addresses of {@code members}, because such a client can no longer reach the cluster.
      */
     public void replaceConnected(List<Member> members) {
         List<String> addresses = members.stream().map(Member::address).toList();
@@ -86,8 +86,9 @@ public final class StoreProcesses {
     }
 
     /**
-     * Kills the client processes that have never had an answer. They do not know their cluster's id yet, so they would
-     * accept another cluster that takes over an address.
+     * Kills the client processes that have never received an answer from the cluster. Such a client has not learned the
+     * cluster's id. If a different cluster took over a member's address, the client would use the wrong cluster without
+     * noticing.
      */
     public void killUnanswered() {
         connected().stream().filter(process -> !process.wasAnswered()).forEach(this::kill);
@@ -98,7 +99,10 @@ public final class StoreProcesses {
         victim.process().host().kill();
     }
 
-    /** Closes a process's store while its threads still use it. The process ends afterwards. */
+    /**
+     * Calls {@code Store.close} in a process while other threads of that process may still be using the store. The
+     * process ends after the store has closed.
+     */
     public void close(StoreProcess victim) {
         var unused = cluster.calls().block(victim.process(), "Store.close/0", CLOSE_LIMIT, () -> {
             victim.close();

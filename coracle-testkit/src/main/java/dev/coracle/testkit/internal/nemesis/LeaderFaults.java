@@ -11,13 +11,14 @@ import java.time.Duration;
 import java.util.SplittableRandom;
 
 /**
- * Injects the faults after which a member may wrongly believe that it still leads or is up to date. Extra clients then
- * write at the real leader and read at the outdated member, so that a stale answer shows in the history.
+ * Injects faults that can provoke stale reads: after each fault, a member may wrongly believe that it is still the
+ * leader or still up to date. Extra clients then write to the real leader and read from the outdated member. If that
+ * member gives a stale answer, the linearizability check finds it.
  */
 final class LeaderFaults {
     /**
-     * Some faults send extra requests to a leader that may have been deposed. Each kind of fault does so at most this
-     * many times in a run.
+     * Limits how often one run tests for stale reads by sending extra requests to a leader that may have been deposed.
+     * {@code TRANSFER_UNHEARD} faults, {@code REFUSALS} faults and {@code maybeProbe} each have this limit separately.
      */
     static final int MAX_PROBES = 12;
 
@@ -49,7 +50,8 @@ final class LeaderFaults {
     /**
      * Pauses the member on a host for a random time. If the member is the leader, this also tests for stale reads.
      * Before the pause, clients read from the member, so that it may acquire a leader lease. Near the end of the pause,
-     * they write at the new leader, and send more reads to the paused member. It finds those reads when it wakes.
+     * the clients write to the new leader and then read from the paused member. When the member resumes, it must not
+     * answer those reads from its outdated state.
      */
     void freeze(int host, SplittableRandom random) {
         boolean leads = host == cluster.leader();
@@ -71,8 +73,9 @@ final class LeaderFaults {
     }
 
     /**
-     * At a random time within {@code nanos}, sends requests to the current leader, and soon afterwards to the host
-     * {@code old}, which may wrongly believe that it still leads.
+     * Tests whether the former leader on host {@code old} gives stale answers. After a random delay of up to
+     * {@code nanos}, sends requests to the current leader. Soon afterwards sends reads to the former leader, which may
+     * wrongly believe that it still leads.
      */
     private void probeOldLeader(int old, long nanos, SplittableRandom random) {
         SplittableRandom probeRandom = random.split();
@@ -87,7 +90,10 @@ final class LeaderFaults {
         });
     }
 
-    /** Calls {@link #probeOldLeader} only sometimes, so that these requests do not dominate the run. */
+    /**
+     * Tests whether the former leader on host {@code old} gives stale answers, by calling {@link #probeOldLeader}.
+     * Often skips the test, so that its extra requests do not outnumber the workload's own.
+     */
     void maybeProbe(int old, SplittableRandom random) {
         if (probes < MAX_PROBES && random.nextInt(3) > 0) {
             probes++;
@@ -103,8 +109,9 @@ final class LeaderFaults {
     }
 
     /**
-     * Kills and restarts a process {@code times} times in quick succession. After the last restart, isolates the host
-     * and replays old messages to it. Then sends it reads while the other members commit new writes.
+     * Tests for stale reads after restarts. Kills and restarts the member on a host {@code times} times in quick
+     * succession. After the last restart, cuts the member off from the others and delivers old network messages to it
+     * again. Clients then read from that member while the other members commit new writes.
      */
     void crashLoop(int host, int times, SplittableRandom random) {
         processes.kill(host);
@@ -133,9 +140,10 @@ final class LeaderFaults {
     }
 
     /**
-     * Drops all messages to a leader while clients send it requests. The leader's own messages still get out, so the
-     * other members may commit those requests. A new leader then gets many more requests and takes a snapshot. When the
-     * network is repaired, the old leader is so far behind that it needs that snapshot.
+     * Makes a leader fall so far behind that it must install a snapshot while its own clients still wait for answers.
+     * Drops all Raft messages to the leader while clients send it requests. The leader's outgoing messages still
+     * arrive, so the other members may commit those requests. A new leader then receives many more requests and takes a
+     * snapshot. Finally the network is repaired.
      */
     void leaveBehind(int leader, SplittableRandom random) {
         network.deafen(leader);
@@ -152,8 +160,9 @@ final class LeaderFaults {
     }
 
     /**
-     * Sends reads to a leader, so that it may acquire a leader lease, and makes it transfer leadership. Then drops all
-     * messages to it, so that it does not learn of its successor.
+     * Tests for stale reads after a leadership transfer. First sends reads to the leader, so that it may acquire a
+     * leader lease. Then starts the transfer and drops all Raft messages to the old leader, so that the old leader does
+     * not learn of its successor. Clients then read from the old leader again.
      */
     void transferAndDeafen(int leader, SplittableRandom random) {
         extraClients.readAll(leader);
@@ -172,8 +181,9 @@ final class LeaderFaults {
     }
 
     /**
-     * Sends reads to a leader, so that it may acquire a leader lease. Then refuses connections to it, so that the
-     * others think it is dead, and soon sends it more reads.
+     * Tests for stale reads from a leader that the other members believe to be dead. First sends reads to the leader,
+     * so that it may acquire a leader lease. Then makes the other members' connections to the leader fail as refused,
+     * as if its process had ended. Soon afterwards, clients read from that leader again.
      */
     void refuseConnections(int leader, SplittableRandom random) {
         extraClients.readAll(leader);

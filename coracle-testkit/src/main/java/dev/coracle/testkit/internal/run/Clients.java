@@ -26,8 +26,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The clients of a workload. Each does one action at a time, at a random member or through a {@link RaftClient}, and
- * records the outcome in the history. Some clients give up early, although their requests may still take effect.
+ * Simulates the clients that send a workload's commands and queries to the cluster. Each client sends one request at a
+ * time, either directly to a random member or through a {@link RaftClient}, and records the outcome in the history for
+ * the linearizability check. A client sometimes stops waiting early, although its request may still take effect.
  */
 final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>> implements ExtraClients {
     private static final int MAX_TRIES = 6;
@@ -40,7 +41,10 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
      * @param timeout the timeout of each request
      */
     record Settings(boolean sessions, boolean leases, Duration timeout) {
-        /** How long a client waits for a member that may be paused or dead. */
+        /**
+         * How long a client waits for an answer before giving up. A paused or dead member never reports that a request
+         * has timed out, so the client needs this limit of its own.
+         */
         Duration patience() {
             return timeout.multipliedBy(2);
         }
@@ -98,7 +102,7 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
         clients.forEach(Client::rest);
     }
 
-    /** Tells whether the clients have begun all their actions, and none is still waiting for an answer. */
+    /** Tells whether the clients have sent all the requests planned for this run, and no client is still waiting. */
     boolean areDone() {
         return left <= 0 && clients.stream().noneMatch(client -> client.waiting);
     }
@@ -120,8 +124,8 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
     }
 
     /**
-     * Sends each of {@link Workload#lastQueries} to the member on a host and waits for the answers. Returns false if
-     * one fails.
+     * Sends the workload's final queries ({@link Workload#lastQueries}) to the member on a host, and waits for the
+     * answers. Returns false if any query fails.
      */
     boolean askLastQueries(int host) {
         for (Workload.Action<C, R, S> query : workload.lastQueries()) {
@@ -144,7 +148,7 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
         private boolean lastSucceeded;
         private @Nullable ClientSession<Numbered<C>, Numbered<R>> session;
 
-        /** The member or remote client that opened this client's session. */
+        /** The member or {@code RaftClient} through which {@code session} was opened. */
         private @Nullable Proposer<?, ?> opener;
 
         private long nextSequence = 1;
@@ -218,7 +222,8 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
                                 }
                                 endOnce.accept(() -> recordFailure(operation, isCertain(failure)));
                             });
-            // The member may be paused or dead and never answer, so the client has a timeout of its own.
+            // A paused or dead member never answers, so the client has a timeout of its own. One request in 20 gets a
+            // very short timeout, so that the client gives up on a request that may still take effect.
             boolean impatient = random.nextInt(20) == 0;
             processes.after(
                     impatient ? settings.timeout.dividedBy(20) : settings.patience(),
@@ -239,7 +244,10 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
         }
     }
 
-    /** A command in a session. It is retried on random members until one reports its outcome or the tries run out. */
+    /**
+     * A command that a client sends within a session, which makes retries safe. The client retries the command on
+     * random members until it learns the outcome or has made {@code MAX_TRIES} attempts.
+     */
     private final class SessionCommand {
         private final Client client;
         private final int operation;
@@ -268,7 +276,7 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
                 propose(gateway, session, tryNumber);
             }
             processes.after(settings.patience(), () -> {
-                // There was no answer in time, so the process that was asked is paused or dead.
+                // Retry if this attempt is still unanswered. The process that received it is probably paused or dead.
                 if (tryNumber == tries && client.waiting) {
                     again();
                 }
@@ -292,8 +300,8 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
                 Gateway<Numbered<C>, Numbered<R>> gateway,
                 ClientSession<Numbered<C>, Numbered<R>> session,
                 int tryNumber) {
-            // Read the session's sequence number now, not in the lambda below. If the member is paused, the lambda runs
-            // later, when the client may have moved on to its next command.
+            // Read this command's sequence number now, not in the lambda below. If the member is paused, the lambda
+            // runs later, and by then client.nextSequence may belong to the client's next command.
             long sequence = client.nextSequence;
             boolean first = !sent;
             boolean own = first && gateway.proposer().equals(client.opener);
@@ -327,7 +335,8 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
         }
 
         /**
-         * Wraps a callback so that it runs only if attempt {@code tryNumber} is still this command's latest attempt.
+         * Wraps the callback of attempt number {@code tryNumber}, so that a late answer is ignored once the command has
+         * been retried or has ended.
          */
         private <T> Consumer<T> ifLatest(int tryNumber, Consumer<T> next) {
             return outcome -> {

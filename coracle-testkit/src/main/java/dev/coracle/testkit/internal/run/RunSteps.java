@@ -26,11 +26,13 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The steps that all kinds of {@link SeedRun} share: starting the cluster, waiting for its recovery, and the final
- * checks.
+ * The steps that every kind of {@link SeedRun} needs: starting the cluster, waiting for the cluster to recover after
+ * the faults, and making the checks at the end of the run.
  */
 final class RunSteps {
-    /** How often the operator checks and repairs a cluster that is recovering. */
+    /**
+     * How much simulated time passes between two polls while a run waits for something, such as the cluster's recovery.
+     */
     static final Duration STEP = Duration.ofMillis(200);
 
     private final Cluster<?, ?> cluster;
@@ -44,7 +46,8 @@ final class RunSteps {
         for (int i = 0; i < count; i++) {
             processes.host(processes.addHost()).setUsualSnapshotTime(Timing.ELECTION_NANOS / 2);
         }
-        // Either all members are configured as initial members, or one creates the cluster and the others join it.
+        // Choose how the cluster forms. Either one member creates it and the others join (listed == 1), or every member
+        // starts with the full member list (listed == count).
         int listed = random.nextInt(3) == 0 ? 1 : count;
         operator = new Operator(cluster, listed);
         for (int i = 0; i < count; i++) {
@@ -59,7 +62,10 @@ final class RunSteps {
         return operator;
     }
 
-    /** Returns a {@link ClusterClient} in a new process, like the one that an operator's command line uses. */
+    /**
+     * Starts a new process with a {@link ClusterClient}, the client that Coracle's command-line tool uses to administer
+     * a cluster.
+     */
     RemoteClient<ClusterClient> openConsole() {
         return new RemoteClient<>(
                 processes.bootClient(),
@@ -71,7 +77,8 @@ final class RunSteps {
     }
 
     /**
-     * Lets the operator repair the cluster until it is healthy, and fails if it is not healthy by {@code untilNanos}.
+     * Lets the simulated operator repair the cluster until the cluster is healthy. Fails the run if the cluster is
+     * still unhealthy at the simulated time {@code untilNanos}.
      */
     void recover(long untilNanos) {
         do {
@@ -85,7 +92,10 @@ final class RunSteps {
         } while (!processes.runUntil(operator::isHealthy, STEP));
     }
 
-    /** Lets time pass until all tracked calls have ended, and fails if some are still pending at {@code untilNanos}. */
+    /**
+     * Lets simulated time pass until every API call that the run has made has ended. Fails the run if a call is still
+     * pending at the simulated time {@code untilNanos}.
+     */
     void awaitCalls(long untilNanos) {
         while (!cluster.calls().pending().isEmpty()) {
             require(

@@ -14,19 +14,25 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
-/** The users' operations that fill small heaps with large values and empty them again. */
+/**
+ * Operations with which simulated users test a store whose members have little memory. One operation writes large
+ * values to fill the store, and the other deletes those values again.
+ */
 public final class FillOperations {
-    /** The range of the keys with large values. */
+    /** The key range in which this class writes its large values. */
     public static final Span SPAN = Span.prefix("fill/");
 
-    /** The size of the largest value that any user writes. */
+    /** The size of the largest value that a simulated user writes to the store. */
     public static final int MAX_VALUE_BYTES = 8 << 10;
 
     private static final int MAX_CONCURRENT_PUTS = 8;
 
     private final UserContext context;
 
-    /** The keys that were stored, and those whose put has certainly failed. Each key is put once, so none is in both. */
+    /**
+     * The keys that the store has written. {@code refused} holds the keys whose put was reported as a certain failure.
+     * Each key is put only once, so a key that is in both sets reveals a bug.
+     */
     private final Set<ByteString> stored = new HashSet<>();
 
     private final Set<ByteString> refused = new HashSet<>();
@@ -36,7 +42,7 @@ public final class FillOperations {
         this.context = context;
     }
 
-    /** Returns a put of a key in {@link #SPAN} with a value of the given size. */
+    /** Returns an operation that writes {@code valueBytes} zero bytes to the key {@code name} within {@link #SPAN}. */
     public static Op.Put put(String name, int valueBytes) {
         return Op.put(SPAN.key().concat(ByteString.copyFromUtf8(name)), ByteString.copyFrom(new byte[valueBytes]));
     }

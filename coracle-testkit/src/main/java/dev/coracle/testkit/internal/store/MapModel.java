@@ -4,13 +4,14 @@ import dev.coracle.store.StoreMap;
 import dev.coracle.testkit.history.Model;
 
 /**
- * The model of a {@link StoreMap} for the linearizability checker, key by key. The empty string stands for an absent
- * value.
+ * Specifies the correct behavior of a {@link StoreMap} for the linearizability checker. Each key is checked separately,
+ * so the model's state is the value of one key. The empty string means that the key is absent.
  */
 public final class MapModel implements Model<String, MapModel.Input, String> {
     /**
-     * The kinds of operations on a map. A call of {@code putIfAbsent} is recorded as a REPLACE that expects no value. A
-     * call of {@code compute} is recorded as an APPEND, because the simulated clients use it to append text.
+     * The kinds of operations on a map. A call of {@code putIfAbsent} is recorded as a REPLACE that expects the key to
+     * be absent. A call of {@code compute} is recorded as an APPEND, because the simulated clients call it only to
+     * append text.
      */
     enum Kind {
         GET,

@@ -18,8 +18,8 @@ import java.util.concurrent.CompletionException;
 import java.util.stream.IntStream;
 
 /**
- * Opens and closes watches, and compares the events that their listeners receive with the store's revisions, as
- * recorded in the {@link Journal}.
+ * Tests the store's watches, which notify listeners of changes. Simulated users open and close watches, and this class
+ * checks the events that each listener receives against the {@link Journal}, which records every revision of the store.
  */
 final class WatchOperations {
     private static final int MAX_WATCHES_PER_PROCESS = 2;
@@ -81,7 +81,10 @@ final class WatchOperations {
         });
     }
 
-    /** Describes the open watches that have not yet reported the latest change. */
+    /**
+     * Returns a description of each open watch whose listener has not yet been told of the latest change to the watched
+     * keys.
+     */
     List<String> lagging() {
         return open.keySet().stream()
                 .filter(observer -> !observer.user.process.hasEnded() && !observer.isCurrent())
@@ -147,8 +150,9 @@ final class WatchOperations {
     }
 
     /**
-     * Checks the events that a map's listener receives against the revisions in the {@link Journal}. The events carry
-     * no revision numbers, so this class keeps track of every revision that the listener may have reached.
+     * Listens to a {@code StoreMap}, and checks that its events match the store's revisions in the {@link Journal}. An
+     * event carries no revision number and may match several revisions. So this class keeps a list of all the revisions
+     * that the latest event may have come from.
      */
     private final class MapObserver extends Observer implements StoreMap.Listener<String> {
         private List<Integer> positions;
@@ -207,9 +211,9 @@ final class WatchOperations {
     }
 
     /**
-     * Checks a listener of the store's election API, in which clients compete for a role. (This is not Raft's leader
-     * election.) The listener must be told of the winners in the right order. It need not be told of all of them,
-     * because the store may compact revisions before a slow listener has seen them.
+     * Checks the events of a watch on an {@code Election}, the store's API with which clients compete for a role. (This
+     * is not Raft's leader election.) The watch must report the winners in the order in which they won. The watch may
+     * skip winners, because the store may discard old revisions before a slow watch has read them.
      */
     private final class LeaderObserver extends Observer {
         private int position;

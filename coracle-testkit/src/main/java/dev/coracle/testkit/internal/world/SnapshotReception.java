@@ -22,18 +22,19 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Controls how slowly a host receives snapshots, and how much disk space it has for them. A run can limit that space to
- * Coracle's documented minimum: twice the size of the state machine's state.
+ * Simulates slow transfers and scarce disk space for a host that receives snapshots from the leader. A run can limit
+ * the host's disk space to the minimum that Coracle documents: twice the size of the state machine's data.
  *
- * <p>The limit applies only while a snapshot's first chunk is written, because a member checks its free space then. A
- * permanent limit would leave no room for the Raft log, which reserves more space than any simulated state takes.
+ * <p>The limit applies only while a snapshot's first chunk is written, because that is when a member checks its free
+ * space. A permanent limit would leave no room for the Raft log, whose files are larger than the data of any simulated
+ * state machine.
  */
 public final class SnapshotReception {
     private static final Path STATE = MemberFiles.DIRECTORY.resolve("state");
 
     /**
-     * Extra bytes that {@link #limitRoom} allows on top of twice the state's size. They are enough for a checkpoint's
-     * small metadata files, but not for another data file.
+     * Extra disk space that {@link #limitRoom} allows on top of twice the size of the state machine's data. It is
+     * enough for the small metadata files of a saved copy of that data (a checkpoint), but not for another data file.
      */
     private static final int SLACK_BYTES = 400;
 
@@ -51,15 +52,15 @@ public final class SnapshotReception {
      */
     private @Nullable Consumer<String> onTooSmall;
 
-    /** The random source for the delays of a transfer; null while transfers are not delayed. */
+    /** Chooses the delay of each incoming snapshot chunk; null while chunks are not delayed. */
     private @Nullable SplittableRandom delayRandom;
 
     private Runnable atNextBegin = () -> {};
     private @Nullable Runnable killAtNextStored;
 
     /**
-     * A snapshot file that the host's last process had stored, but not yet recorded in its log, when it was killed.
-     * Null if there is none.
+     * The path of a received snapshot whose installation was interrupted: the host's previous process was killed after
+     * storing the file, but before recording the snapshot in its Raft log. Null if there is no such file.
      */
     private @Nullable Path unrecorded;
 
@@ -70,14 +71,18 @@ public final class SnapshotReception {
     }
 
     /**
-     * For the rest of the run, limits the disk space for receiving a snapshot to twice the size of the state.
-     * {@code listener} is called if that is not enough.
+     * For the rest of the run, limits the host's disk space to twice the size of the state machine's data whenever a
+     * snapshot begins to arrive. {@code listener} is called with an error message if the member keeps so many old files
+     * that the snapshot does not fit.
      */
     public void limitRoom(Consumer<String> listener) {
         onTooSmall = listener;
     }
 
-    /** Delays the chunks of incoming snapshots at random, each by up to an election timeout. Null ends the delays. */
+    /**
+     * Delays the chunks of incoming snapshots at random, each by up to an election timeout. Pass null to stop delaying
+     * them.
+     */
     public void setDelays(@Nullable SplittableRandom random) {
         delayRandom = random;
     }
@@ -87,16 +92,17 @@ public final class SnapshotReception {
     }
 
     /**
-     * Runs {@code kill} when the member has stored its next received snapshot, but has not yet recorded that snapshot
-     * in its Raft log. Call {@link #limitRoom} first.
+     * Arranges a crash in the middle of installing the next received snapshot. {@code kill} runs after the member has
+     * stored the snapshot file, and before the member records the snapshot in its Raft log. Call {@link #limitRoom}
+     * first: its listener is told if the restarted member fails to delete that file.
      */
     public void killAtNextStored(Runnable kill) {
         killAtNextStored = kill;
     }
 
     /**
-     * Stops delaying snapshot transfers, and cancels the actions planned for the next transfer. The disk space set by
-     * {@link #limitRoom} stays limited, because a member must work within it.
+     * Stops delaying snapshot transfers, and cancels any fault that was planned for the next transfer. The disk space
+     * limit of {@link #limitRoom} stays in force, because a healthy member must be able to work within that limit.
      */
     public void recover() {
         delayRandom = null;
@@ -104,7 +110,10 @@ public final class SnapshotReception {
         atNextBegin = () -> {};
     }
 
-    /** Records the time at which the run's faults have ended. */
+    /**
+     * Records that the run has stopped injecting faults. From now on, the member has {@code GRACE_NANOS} to free disk
+     * space for incoming snapshots.
+     */
     void onFaultsEnded() {
         faultsEndedNanos = events.nowNanos();
     }
@@ -115,8 +124,8 @@ public final class SnapshotReception {
     }
 
     /**
-     * Stores a fully received snapshot. Returns false if a fault is about to kill the process, in which case the Raft
-     * node must not be told of the snapshot.
+     * Stores a fully received snapshot. Returns false if a planned fault is about to kill the receiving process. The
+     * caller must then not tell the Raft node about the snapshot.
      */
     boolean commit(SimDisk disk, SnapshotStore.Sink sink, EntryId id) throws IOException, StorageException {
         String name = String.format(Locale.ROOT, "%016x-%016x.snap", id.term(), id.index());
@@ -136,9 +145,9 @@ public final class SnapshotReception {
     }
 
     /**
-     * Called when a Raft node has started on this host. The host's previous process may have been killed after it
-     * stored a snapshot file and before it recorded that file in its log. If so, checks that the new node has deleted
-     * the file.
+     * Checks that a Raft node which has just started has deleted a leftover snapshot file. Such a file exists if the
+     * host's previous process was killed after storing a received snapshot, but before recording the snapshot in its
+     * Raft log.
      */
     void onNodeStarted(SimDisk disk) {
         Path file = unrecorded;
@@ -158,15 +167,15 @@ public final class SnapshotReception {
     }
 
     /**
-     * Writes the first chunk of an incoming snapshot of {@code sizeBytes} bytes. If {@link #limitRoom} was called, the
-     * disk has room for only two copies of the state during this write.
+     * Writes the first chunk of an incoming snapshot whose total size is {@code sizeBytes}. If {@link #limitRoom} was
+     * called, then during this write the disk has room for only two copies of the state machine's data.
      */
     void writeFirst(SimDisk disk, OutputStream sink, byte[] piece, long sizeBytes) throws IOException {
         if (onTooSmall == null) {
             sink.write(piece);
             return;
         }
-        // Measure a copy of the disk, because operations on the disk itself would trigger its faults.
+        // Read the file sizes from a copy of the disk. Reading the original could trigger injected disk faults.
         Disk copy = disk.copy().process();
         Set<ByteBuffer> files = new HashSet<>();
         long stateBytes = addFiles(copy, STATE, files);
@@ -188,8 +197,8 @@ public final class SnapshotReception {
     }
 
     /**
-     * Adds the contents of all files below a path to the set, and returns the total size of the new ones. Equal files
-     * count once, as if they were hard links.
+     * Returns the total size of the files under {@code path}, and adds their contents to {@code files}. A file whose
+     * content is already in {@code files} is not counted, as if it were a hard link that takes no extra space.
      */
     private static long addFiles(Disk disk, Path path, Set<ByteBuffer> files) throws IOException {
         if (!disk.exists(path)) {
