@@ -157,12 +157,12 @@ class LeaseErrorsTest {
     }
 
     @Test
-    void aCommandThatDoesNoHarmTwiceIsSentAgainUntilItIsAnswered() {
+    void aCommandThatDoesNoHarmTwiceIsSentAgainBeforeItsDeadline() {
         CompletableFuture<Lease> lease = member.keys().grant(Duration.ofHours(1));
         processes.runUntilDone(lease, Timing.RECOVERY_LIMIT);
         renewalsHang = true;
         CompletableFuture<?> renewed =
-                open(TTL).requests().repeat(new Request.Renew(lease.join().id()), Duration.ofHours(1));
+                open(TTL).requests().repeat(new Request.Renew(lease.join().id()), Duration.ofSeconds(2));
         renewalsHang = false;
 
         processes.run(Duration.ofSeconds(2));

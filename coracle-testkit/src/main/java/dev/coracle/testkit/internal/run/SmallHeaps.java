@@ -209,7 +209,10 @@ final class SmallHeaps {
         // is 7/32 of the heap, so the budget is 2/7 of the limit. The leader charges each write three times its size,
         // hence the division by 3. The leader may also accept one last write beyond the budget.
         long slack = limitBytes / 7 * 2 / 3 + LARGEST_WRITE_BYTES;
-        if (usedBytes > before && usedBytes > limitBytes + slack) {
+        // A recovered cluster first replays commands that the old cluster accepted, and takes no new ones meanwhile.
+        boolean takesWrites =
+                cluster.leader() >= 0 && stores.machine(cluster.leader()).isReady();
+        if (takesWrites && usedBytes > before && usedBytes > limitBytes + slack) {
             processes.violated(
                     Invariant.STATE_FITS_HEAPS,
                     "the state has grown to " + usedBytes + " bytes, and the smallest heap that the leader knew allows "
