@@ -57,8 +57,8 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
     private final Codec<Numbered<R>> results;
 
     /**
-     * Whether to imitate an application that rejects duplicate keys. A member validates each command before proposing
-     * it. If this field is true, that validation may refuse a retry of a command that was already applied.
+     * Whether command validation may refuse the retry of an already applied command. This imitates an application that
+     * rejects duplicate keys.
      */
     private final boolean refusesDuplicates;
 
@@ -100,17 +100,17 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Creates the state machine for the member on a host. {@code adapter} gets the workload's state machine, and
-     * returns either that machine or a wrapper around it. Commands are applied to whatever {@code adapter} returns.
+     * Creates the state machine for the member on a host.
+     *
+     * @param adapter lets the caller put a wrapper around the workload's state machine
      */
     public Machine newMachine(Host host, UnaryOperator<StateMachine<C, R>> adapter) {
         return new Machine(host, adapter);
     }
 
     /**
-     * Turns a client's action into a request with a unique number. {@code asked} is the host that will get the request.
-     * While a fault makes application code throw on that host, this method may also choose the request to fail. Every
-     * member then throws an exception, either while applying the request or while encoding its result.
+     * Turns a client's action into a request with a unique number. If an application fault is active on the receiving
+     * host ({@code asked}), the request may be marked to throw an exception on every member.
      */
     public Numbered<C> request(Workload.Action<C, R, S> action, Host asked) {
         int number = ++requests;

@@ -21,9 +21,8 @@ public final class Releases {
     private static final int EARLY_COMMANDS = 16;
 
     /**
-     * The Coracle feature level that some simulated commands require. A feature level is a version number of Coracle's
-     * own features, separate from the application version. The value is 5 because a cluster stores that level in a
-     * different format than lower levels, so the simulation tests that format too.
+     * The feature level (a version number of Coracle's own features) that some simulated commands require. Level 5 is
+     * chosen to test the separate format in which a cluster stores that level.
      */
     private static final int LEVEL = 5;
 
@@ -61,8 +60,8 @@ public final class Releases {
     }
 
     /**
-     * Releases a new application version, which each member runs from its next start. If the latest release is still
-     * unused (no applied command has required it), this method releases that same version again.
+     * Releases a new application version. Each member is upgraded when it next starts. The version number rises only if
+     * an applied command has already required the previous release.
      *
      * @param withLevel whether commands of the new version, and of later versions, also need the Coracle feature level
      *     {@link #LEVEL}

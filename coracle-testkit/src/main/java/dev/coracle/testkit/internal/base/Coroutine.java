@@ -34,8 +34,7 @@ public final class Coroutine {
     /**
      * Starts running {@code code} on a new thread, and returns when {@code code} first pauses or ends.
      *
-     * @param process the executor that resumes this coroutine after another thread has interrupted the coroutine's
-     *     thread
+     * @param process the executor that resumes this coroutine after an interrupt
      */
     public Coroutine(Runnable code, Executor process) {
         Thread thread = new Thread("simulated-thread") {

@@ -101,8 +101,8 @@ public final class DurableLog {
     }
 
     /**
-     * Tells whether this log begins with a snapshot that conflicts with {@code earlier}, an older view of the log.
-     * There is a conflict if {@code earlier} has an entry at the snapshot's index, with another term than the snapshot.
+     * Tells whether this log begins with a snapshot that conflicts with an entry in the log {@code earlier}. A snapshot
+     * and an entry conflict if they have the same index but different terms.
      */
     boolean contradicts(DurableLog earlier) {
         return baseTerm != 0 && earlier.term(baseIndex) != 0 && earlier.term(baseIndex) != baseTerm;
@@ -148,9 +148,8 @@ public final class DurableLog {
     }
 
     /**
-     * Tells whether the member closed its log cleanly and has appended nothing since. A clean close leaves a mark in
-     * the {@code .synced} file next to the log's directory. Without that mark, damage at the end of the log looks like
-     * a torn write, so the member is not required to report the damage.
+     * Tells whether the member closed its log cleanly and has appended nothing since. Only then can the member tell
+     * damage at the end of the log from a torn write.
      */
     public boolean isMarkedAsClosed() {
         byte[] marks = disk.durableBytes(

@@ -53,8 +53,8 @@ public abstract class Gateway<C, R> {
     }
 
     /**
-     * Proposes a command through the object that {@code proposer} supplies. If the simulated process is paused, both
-     * the call of the supplier and the proposal are delayed until the process resumes.
+     * Proposes a command through the given proposer. While the client's process is paused, {@code proposer} is not
+     * called and the proposal waits.
      */
     public CompletableFuture<R> propose(Class<?> type, Supplier<Proposer<C, R>> proposer, C command) {
         return usesDefaultTimeout()

@@ -25,9 +25,8 @@ public final class AvailabilityCheck {
     public static final int ELECTION_TIMEOUTS = 20;
 
     /**
-     * The maximum length of one availability check, in election timeouts. A check waits for a write to succeed, and
-     * restarts that wait whenever it has to repair another host or restart a member. Without this limit, a check could
-     * go on forever. Reaching the limit is not a violation.
+     * The number of election timeouts after which an availability check gives up, without reporting a violation. Each
+     * repair of a host extends a check's deadline, so a check could otherwise go on forever.
      */
     private static final int MAX_STEPS = 3 * ELECTION_TIMEOUTS;
 
@@ -156,9 +155,8 @@ public final class AvailabilityCheck {
         }
 
         /**
-         * Repairs and starts enough hosts to form a majority of the voters. During a membership change, members may use
-         * different configurations, so this method tries to repair a majority in each configuration. Returns false if
-         * the last committed configuration cannot get a majority, because too many of its voters have lost their disks.
+         * Repairs and starts a majority of the voters, in every configuration that a repaired member uses. Returns
+         * false if too many voters of the last committed configuration have lost their disks.
          */
         private boolean healMajority() {
             boolean possible = healMajority(cluster.raftChecker().committedBy());

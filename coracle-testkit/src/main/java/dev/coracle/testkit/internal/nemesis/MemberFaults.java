@@ -25,9 +25,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * Injects faults that change a cluster's membership or leadership. Before requesting fewer voters, this class asks the
- * {@link Operator} whether the cluster can afford that. A boolean result tells whether a change was requested, not
- * whether it succeeded.
+ * Injects faults that change a cluster's membership or leadership. A fault method that returns true has requested its
+ * change. The request may still fail.
  */
 public final class MemberFaults {
     private static final int MAX_HOSTS = 9;
@@ -210,9 +209,8 @@ public final class MemberFaults {
     }
 
     /**
-     * Asks the leader for one configuration change that affects the member on each of {@code hosts}. {@code type} says
-     * what happens to those members, such as promotion or demotion. The request goes to the RPC service that Coracle
-     * offers for compatibility with raftify, another Raft library.
+     * Asks the leader to promote or demote the members on {@code hosts}, all in one configuration change. The request
+     * uses Coracle's compatibility RPC for the Raft library raftify.
      */
     private boolean change(List<Integer> hosts, ConfChangeType type, CompletableFuture<Boolean> done) {
         List<String> addresses = new ArrayList<>();

@@ -23,9 +23,8 @@ final class MapOperations {
     private static final int KEYS = 3;
 
     /**
-     * The {@code StoreMap} methods that may take up to three request timeouts. These methods repeat a read and a
-     * conditional write until the write succeeds. The last repetition may start just before the first timeout expires,
-     * and its read and its write may each take one more timeout.
+     * The {@code StoreMap} methods that may take up to three request timeouts. These methods retry for up to one
+     * timeout. The last attempt's read and write may then each take another timeout.
      */
     private static final Set<String> RETRYING = Set.of("StoreMap.replace/3", "StoreMap.compute/2");
 
