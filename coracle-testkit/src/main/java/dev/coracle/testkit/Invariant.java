@@ -106,10 +106,9 @@ public enum Invariant {
      */
     EQUAL_STATES_VERIFY,
     /**
-     * No member has to apply a log entry that its software is too old for. This covers both the application's version
-     * and Coracle's feature level, which is the version number of Coracle's own features. Also, all members agree on
-     * which feature level the whole cluster supports at each log index, and the command at that index never needs a
-     * higher level.
+     * No member has to apply a log entry that needs a newer version of the application, or of Coracle's features, than
+     * the member has. At each log index, all members agree on which Coracle features the whole cluster supports, and
+     * the command there needs no others.
      */
     VERSIONS_SUFFICE,
     /**

@@ -17,9 +17,8 @@ final class Configuration<S extends @Nullable Object> {
      */
     final int rank;
     /**
-     * The answered operations that this search node has linearized early, while the operation with the lower index
-     * {@link #rank} is still not linearized. The array is a bit set of operation indexes. To save memory, it starts at
-     * the 64-bit word that contains {@code rank}: bit i of element w stands for the index
+     * The answered operations with an index above {@link #rank} that this search node has already linearized, as a bit
+     * set. To save memory, the array starts at the word for {@code rank}: bit i of element w stands for the index
      * {@code (rank / 64 + w) * 64 + i}. Trailing zero elements are cut off.
      */
     final long[] placed;
@@ -45,9 +44,8 @@ final class Configuration<S extends @Nullable Object> {
     private final int hash;
 
     /**
-     * The lowest {@link #rank} of any search node from which the search stepped directly to this node; -1 if the search
-     * started at this node. {@code Search.statesAt} uses this value to tell from which point of the history on the
-     * model can be in this node's state.
+     * The lowest {@link #rank} among this node's direct predecessors in the search, or -1 if the search started here.
+     * This marks the earliest point of the history at which the search can reach this node.
      */
     int fromRank;
     /**

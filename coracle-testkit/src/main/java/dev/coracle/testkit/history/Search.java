@@ -70,15 +70,13 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
      */
     private final Map<S, int[]> needing = new HashMap<>();
     /**
-     * Maps a state of the model to the indexes of the operations that can produce this state. {@link #mayBeLeft} uses
-     * the map to tell whether the model can return to a state after leaving it. The index of an unanswered operation is
-     * stored as {@code ~index}. Filled on demand, and only for the states in {@link #needing}.
+     * Caches, for a state of the model, the indexes of the operations that can produce the state. The index of an
+     * unanswered operation is stored as {@code ~index}.
      */
     private final Map<S, int[]> making = new HashMap<>();
     /**
      * Element i is the earliest call time among the answered operations with index i or higher, ignoring stale reads.
-     * The method {@code mayComeNext} scans for operations that were called by a given time. This array tells that
-     * method when no more such operations follow, so that the scan can stop early.
+     * This lets a scan for the operations called before a given time stop early.
      */
     private final long[] lowestCall;
     /**
@@ -312,10 +310,9 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     }
 
     /**
-     * Detects dead ends of the search. The caller wants to append the operation {@code placed} to the search node
-     * {@code from}, which would take the model out of the state {@code from.state}. Returns false if that is a dead
-     * end: another operation that is not linearized yet needs {@code from.state} to give its recorded output, and no
-     * remaining operation can bring that state back.
+     * Tells whether the operation {@code placed} may change the model's state without leading the search into a dead
+     * end. Returns false if another remaining operation needs the current state, {@code from.state}, and no other
+     * remaining operation can bring the state back.
      */
     private boolean mayBeLeft(Configuration<S> from, int placed) {
         return !hasAnother(needing.getOrDefault(from.state, NONE), from, placed)
@@ -540,19 +537,17 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     }
 
     /**
-     * Returns every state of the model that the search reached from the beginning of the history up to a cut-off point.
-     * The cut-off point is the first search node, on each search path, in which the answered operations 0 to
-     * {@code rank} are all linearized. States may be missing unless the search was exhaustive, or failed at an
-     * operation with an index above {@code rank}.
+     * Returns all states of the model that the search passed through on its way to linearizing the answered operations
+     * 0 to {@code rank}. The set is sure to be complete only if the search was exhaustive, or failed at a later
+     * operation.
      */
     Set<S> statesUntil(int rank) {
         return states(configuration -> configuration.fromRank <= rank);
     }
 
     /**
-     * Returns the states that the model can have once the answered operations 0 to {@code rank} are all linearized, as
-     * far as the search has found them. Each search path contributes the state of its first node that includes all
-     * these operations.
+     * Returns the states of the model that the search found right after it had linearized all the answered operations 0
+     * to {@code rank}.
      */
     Set<S> statesAt(int rank) {
         return states(configuration -> configuration.fromRank <= rank && configuration.rank > rank);

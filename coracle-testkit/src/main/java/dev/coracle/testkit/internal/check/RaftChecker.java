@@ -269,13 +269,9 @@ public final class RaftChecker {
     }
 
     /**
-     * Tells whether a leader of a term after {@code term} has written to a member's log, and so may have overwritten
-     * entries. The checker then tolerates that the member sends the old leader of {@code term} a late acknowledgement
-     * of entries that are no longer on the member's disk.
-     *
-     * <p>Such an acknowledgement is safe. The new leader lacked the overwritten entries, so it did not get this
-     * member's vote. A majority of other members elected the new leader, and those members now reject the old leader.
-     * So the old leader cannot commit the overwritten entries.
+     * Tells whether the log on {@code disk} ends with an entry from a term later than {@code term}. If so, a newer
+     * leader may have overwritten entries that the member is only now acknowledging to the old leader. Such a late
+     * acknowledgement is harmless, because a majority already rejects the old leader.
      */
     private static boolean isReplaced(DurableLog disk, long term) {
         return disk.term(disk.lastIndex()) > term;
@@ -361,9 +357,8 @@ public final class RaftChecker {
      * @param configuration the leader's current configuration; the commit may have happened under the previous one
      */
     public void onCommit(long id, long term, long index, ConfState configuration) {
-        // Remember the old and the new voters; both sets exist during a joint configuration. The checker cannot tell in
-        // which of the remembered voter sets the leader counted its majority for this commit. So the code below
-        // computes the size of a majority for each set, and requires only the smallest of these sizes.
+        // During a membership change, the checker cannot tell which voter set the leader used for this commit. So
+        // remember the recent voter sets, and require only as many copies of the entry as the smallest majority.
         onVoters(new TreeSet<>(configuration.votersOutgoing()));
         onVoters(new TreeSet<>(configuration.voters()));
         if (index <= committedUpTo || configurations.isEmpty() || !copied.isEmpty()) {

@@ -183,10 +183,9 @@ public final class Operator {
     }
 
     /**
-     * Tells whether the simulation may ask the cluster to remove or demote a voter, without risking a permanent loss of
-     * the majority. Unreachable voters are no obstacle, because the cluster itself refuses the request if too few
-     * voters answer. A damaged disk is an obstacle, because the cluster cannot see the damage while the affected member
-     * runs.
+     * Tells whether the simulation may safely ask the cluster to remove or demote a voter. The cluster itself refuses
+     * the request if too few voters are reachable. But the cluster cannot see damaged disks, so this method checks for
+     * them.
      */
     public boolean mayAskForFewerVoters() {
         NodeView leader = leader();
@@ -289,10 +288,9 @@ public final class Operator {
     }
 
     /**
-     * Tells whether the initial member on host {@code first} must be given the addresses of all hosts when it restarts.
-     * Normally an initial member is given only the addresses of the initial members, and waits to be contacted by
-     * members that joined later (joiners). Returns true if some running joiner was never given the current address of
-     * host {@code first}. Then neither that joiner nor the initial member was told the other's address.
+     * Tells whether some running member that joined the cluster later was never given the current address of host
+     * {@code first}. If so, {@code first} must restart with the addresses of all hosts, or the two members might never
+     * find each other.
      */
     private boolean isUnknownToAJoiner(int first) {
         return cluster.id(first) != 0

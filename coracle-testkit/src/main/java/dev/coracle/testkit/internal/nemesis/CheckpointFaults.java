@@ -208,9 +208,8 @@ public final class CheckpointFaults {
     }
 
     /**
-     * Arranges for {@code action} to run while a member is writing or reading a checkpoint on {@code disk}. Disk
-     * operations on any file are numbered from 0, starting with the next access to a checkpoint file. The action runs
-     * at the disk operation whose number is {@code operation}.
+     * Schedules {@code action} to run while a member writes or reads a checkpoint on {@code disk}. {@code operation} is
+     * the number of disk operations to let pass first, counted from the next access to a checkpoint file.
      */
     private static void atOperation(SimDisk disk, int operation, Runnable action) {
         int[] count = {0};

@@ -73,15 +73,14 @@ final class SmallHeaps {
     private long limitBytes;
 
     /**
-     * The highest limit on the size of the stored data that any leader has used since {@link #lowerLimit} last sent an
-     * empty write. When that write succeeds, {@code limitBytes} may drop as far as this value.
+     * The highest limit on the size of the stored data that any leader has used recently. Each attempt to lower
+     * {@code limitBytes} starts the measurement anew.
      */
     private long recentLimitBytes;
 
     /**
-     * A counter that lets {@code lowerLimit} ignore outdated replies to the empty writes that it sends. Each such
-     * write and each election increments the counter. A reply is used only if the counter has not changed since the
-     * write was sent.
+     * Counts the elections and the attempts to lower {@code limitBytes}. An attempt is ignored if this count changes
+     * before the attempt completes.
      */
     private int writes;
 
@@ -160,12 +159,9 @@ final class SmallHeaps {
     }
 
     /**
-     * Periodically tightens {@code limitBytes}, the limit that the size of the stored data is checked against. That is
-     * needed after the leader has learned of a smaller heap, and after an election has suspended the check.
-     *
-     * <p>This method first sends an empty write. Once that write has succeeded, every command that was accepted under
-     * the old, higher limit has been applied or lost. The data from those commands may stay in the store and be
-     * overwritten, so {@code limitBytes} is not lowered below the current size of the data.
+     * Periodically lowers the limit that this class checks the data size against, to match the leader's current limit.
+     * Commands accepted under a higher limit may still be pending, so this method first waits for an empty write to
+     * succeed. The limit is never lowered below the size of the data already stored.
      */
     private void lowerLimit() {
         int leader = cluster.leader();
@@ -204,10 +200,9 @@ final class SmallHeaps {
             // had larger heaps, so that data may exceed the current size limit without being a violation.
             limitBytes = Math.max(limitBytes, usedBytes);
         }
-        // Concurrent writes may legally push the stored data over its size limit. Compute by how many bytes. When the
-        // data is just below the limit, the leader still has a budget of 2/32 of the heap for pending writes. The limit
-        // is 7/32 of the heap, so the budget is 2/7 of the limit. The leader charges each write three times its size,
-        // hence the division by 3. The leader may also accept one last write beyond the budget.
+        // Concurrent writes may exceed the size limit by the leader's budget for pending writes, plus one last write.
+        // The budget is 2/7 of the limit (2/32 versus 7/32 of the heap). Divide by 3, because each write counts against
+        // the budget with three times its size.
         long slack = limitBytes / 7 * 2 / 3 + LARGEST_WRITE_BYTES;
         // A recovered cluster first replays commands that the old cluster accepted, and takes no new ones meanwhile.
         boolean takesWrites =

@@ -124,10 +124,8 @@ final class Holds {
     }
 
     /**
-     * Simulates a write by the lock holder {@code held} to the resource that the lock protects, and checks that later
-     * holders get higher fencing tokens. The resource accepts the write if {@code held} was also the last writer, or
-     * has a higher token than the last writer. Otherwise the resource refuses the write. A refusal is legitimate only
-     * if {@code held} may have lost the lock to the last writer. Any other refusal is reported as a violation.
+     * Simulates a write by the lock holder {@code held} to the resource that the lock protects. Reports a violation if
+     * the write shows that a later holder of the lock did not get a higher fencing token than an earlier holder.
      */
     void write(AcquiredHold held) {
         AcquiredHold last = lastWriters.get(held.lock);
@@ -204,9 +202,8 @@ final class Holds {
 
     /**
      * Records that the cluster was restored to an older state at the wall-clock time {@code calendarMillis}. A restored
-     * cluster uses the time of the restore, in microseconds, as the starting value of its fencing tokens. If a token
-     * from before the restore had already reached that value, tokens may legitimately fall. This class then stops
-     * checking that tokens rise.
+     * cluster derives its fencing tokens from the wall clock. So if the clock is behind the highest token so far, this
+     * class stops checking that tokens rise.
      */
     void onNewCluster(long calendarMillis) {
         ownKeys.clear();

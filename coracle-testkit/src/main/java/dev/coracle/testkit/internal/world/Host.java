@@ -130,10 +130,9 @@ public final class Host {
     }
 
     /**
-     * Computes how many of the disk's unsynced changes should survive a power cut, so that the last write to
-     * {@code file} is left incomplete. Changes survive oldest first. Returns the largest count for which the file's
-     * content differs from its fully written content. Simply dropping the last change would not always do, because that
-     * change may only write zeros over zeros.
+     * Returns the largest number of unsynced disk changes, oldest first, that can survive a power cut and still leave
+     * {@code file} incomplete. Dropping only the last change is not always enough, because a change may just write
+     * zeros over zeros.
      */
     private int longestIncompletePrefix(Path file) {
         int kept = disk.unsynced();
