@@ -102,10 +102,8 @@ final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> 
     }
 
     /**
-     * Shrinks the history by dropping as many operations as possible from its beginning. The dropped operations may
-     * leave the model in one of several states, depending on their order. A cut is accepted only if the remaining
-     * operations are non-linearizable from each such state. The first loop takes these states from the search that has
-     * already run. The later loops compute them with a new, exhaustive search.
+     * Shrinks the history by dropping as many operations as possible from its beginning. The remaining operations must
+     * be non-linearizable from every model state that the dropped operations could have produced.
      */
     private void beginLater() {
         Search<S, I, O> all = proof;
@@ -182,10 +180,12 @@ final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> 
     }
 
     /**
-     * Tests whether a reduced history is still non-linearizable. That history consists of the operations that must take
-     * effect ({@code required}) and those that may ({@code options}). It may begin in any model state in
-     * {@code starts}. If a search proves that no linearization exists, keeps the history as the smallest failing one so
-     * far, and returns true.
+     * Returns true if a search proves a reduced history non-linearizable. On success, the reduced history becomes the
+     * shrinker's best result so far.
+     *
+     * @param required the operations that must take effect
+     * @param options the operations that may or may not take effect
+     * @param starts the model states in which the reduced history may begin
      */
     private boolean isWrong(List<Effect<I, O>> required, List<Effect<I, O>> options, Collection<S> starts) {
         if (required.isEmpty() || stepsLeft < 0) {
@@ -263,9 +263,8 @@ final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> 
      * {@code Model.viable} rejects every state in which the reduced history may start.
      */
     private List<String> furthest() {
-        // The failure report should name the operation whose output is wrong. A search that uses the hint Model.onlyIn
-        // may never reach that operation, because the hint lets the search abandon hopeless orders early. So search
-        // again without the hint.
+        // Search again without the model's hints, so that the report can name the operation whose output is wrong. With
+        // hints, a search may abandon an order before reaching the wrong output.
         Search<S, I, O> shown =
                 new Search<>(withoutHints(), proof.required, proof.options, proof.starts, configurationsPerTrial);
         if (shown.run() == Search.Ending.LIMITED) {

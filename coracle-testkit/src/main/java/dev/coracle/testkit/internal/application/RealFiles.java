@@ -187,8 +187,8 @@ public final class RealFiles implements AutoCloseable {
         }
 
         /**
-         * Closes the wrapped state machine if it is open. If {@code checkpoint} is not null, then opens the state
-         * machine in a new directory that is a copy of the checkpoint.
+         * Restarts the application's state machine on a fresh copy of the files in {@code checkpoint}. A null
+         * checkpoint only closes the state machine.
          */
         void switchTo(@Nullable Checkpoint checkpoint) {
             try {

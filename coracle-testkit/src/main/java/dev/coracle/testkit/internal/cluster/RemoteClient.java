@@ -66,8 +66,7 @@ public final class RemoteClient<T> {
 
     /**
      * Tells whether a {@link ClusterClient} could have received {@code result} while the cluster had no leader. Such a
-     * result does not tell the client the cluster's id, as other results do. After such a result,
-     * {@link #discardIfUnanswered} must therefore still treat the client as one that has never had an answer.
+     * result does not prove that the client has learned the cluster's id.
      */
     private static boolean mayBeWithoutLeader(@Nullable Object result) {
         if (result instanceof List<?> list) {

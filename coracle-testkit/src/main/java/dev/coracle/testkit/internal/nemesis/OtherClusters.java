@@ -33,12 +33,9 @@ public final class OtherClusters {
     public static final long UNRELATED_ID = 1_000_000;
 
     /**
-     * How often the simulation inspects the only member of an extra cluster, and restarts that member if it has
-     * stopped.
-     *
-     * <p>The interval is also a deadline in one scenario. There, the extra member poses as the member that created the
-     * cluster under test, restarted with an empty disk. The extra member must stop within one interval after a member
-     * of the cluster under test has contacted it.
+     * How often the simulation checks an extra cluster's only member, and restarts the member if it has stopped. A
+     * member that has created a duplicate cluster by mistake also gets this long to stop, once the original cluster has
+     * contacted it.
      */
     private static final Duration CHECK_INTERVAL = Duration.ofNanos(2 * Timing.ELECTION_NANOS);
 
@@ -80,31 +77,24 @@ public final class OtherClusters {
     void start(long id, String address) {
         beforeReuse.run();
         Host host = processes.addOutsider(address);
-        // Set the new host's clock ahead, so that the extra cluster is sure to look younger than the cluster under
-        // test. This matters when the new member has the id of the member that created the cluster under test. The new
-        // member then acts like that creator after a disk loss, and creates a second cluster by mistake. When a member
-        // of the cluster under test contacts it, the new member compares the creation times of the two clusters, and
-        // must stop.
+        // Set the clock ahead, so that the extra cluster looks younger than the cluster under test. If the same member
+        // id has created both clusters, the younger cluster is the one that must stop.
         host.jumpClock(Duration.ofDays(1).toNanos());
         new Founder(id, host, kind).supervise(CHECKS);
     }
 
     /**
-     * Tells whether {@link #startOtherKind} may be called, which is allowed only once per run. That method starts an
-     * extra cluster of a different kind: a store if the cluster under test runs an application, and vice versa. It also
-     * checks that a client of the extra cluster's kind is refused at the addresses of the cluster under test. In a
-     * second call, that client might reach the first call's extra cluster and be served, which would be reported as a
-     * false violation.
+     * Tells whether {@link #startOtherKind} may still be called. Only one call per run is allowed, because a second
+     * call's client could reach the first call's cluster and cause a false alarm.
      */
     boolean mayStartOtherKind() {
         return !hasOtherKind;
     }
 
     /**
-     * Checks that clusters of different kinds stay apart. A cluster's kind is either the key-value store or an
-     * application's own state machine. This method starts an extra cluster of the kind that the cluster under test is
-     * not. Each of the two clusters must refuse a client that expects the other kind. The cluster under test must also
-     * refuse a joining member of the other kind.
+     * Checks that a key-value store cluster and an application's cluster refuse each other's clients. Starts an extra
+     * cluster at {@code address} to play whichever of the two is missing. Also checks that a member of the wrong kind
+     * cannot join the cluster under test.
      */
     void startOtherKind(String address) {
         beforeReuse.run();

@@ -102,9 +102,8 @@ public final class StoreRun implements SeedRun {
     private int operations;
 
     /**
-     * The wall-clock time at which the original cluster was created, or at which a later cluster was restored,
-     * whichever is highest. Existing clients may refuse the next restored cluster unless it starts well after this
-     * time. Each of these times is read from the clock of the host that created or restored the cluster.
+     * The highest wall-clock time at which a cluster was created or restored in this run. A cluster's first term comes
+     * from the wall clock, so clients may refuse a restored cluster that does not start well after this time.
      */
     private long beginningMillis;
 
@@ -326,10 +325,9 @@ public final class StoreRun implements SeedRun {
     }
 
     /**
-     * Sends a write through the member on {@code host}, so that an {@link AvailabilityCheck} can see whether the
-     * cluster still commits. Calls {@code done} when the write has succeeded. {@code done} expects the write's log
-     * index, but the store's API does not reveal log indexes. So {@code done} gets the leader's commit index from
-     * before the write.
+     * Sends a write through the member on {@code host}, to test whether the cluster still commits. On success,
+     * {@code done} receives the leader's commit index from before the write, because the store does not reveal the
+     * write's own log index.
      */
     private void write(int host, LongConsumer done) {
         NodeView leader = operator.leader();

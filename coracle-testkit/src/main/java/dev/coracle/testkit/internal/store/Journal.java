@@ -124,8 +124,7 @@ final class Journal {
     }
 
     /**
-     * Returns the key-value pairs in {@code keys} whose key starts with {@code prefix}, converted to strings. The keys
-     * of the returned map do not include the prefix.
+     * Returns the part of the store under {@code prefix} as a map of strings, with the prefix removed from each key.
      */
     static Map<String, String> content(Keyspace keys, Span prefix) {
         Map<String, String> content = new HashMap<>();

@@ -11,9 +11,8 @@ public interface UserContext {
     long nowNanos();
 
     /**
-     * Asks whether a simulated client should perform its next operation. Each call counts as one operation. The answer
-     * can be false when a failing run is repeated with only some of its operations, to find or replay a smaller failing
-     * case.
+     * Counts a client's next operation, and returns whether the client should perform it. The result is always true,
+     * except in reruns that leave out operations to make a failure easier to study.
      */
     boolean admitsOperation();
 
