@@ -67,8 +67,8 @@ final class Effect<I, O extends @Nullable Object> {
     }
 
     /**
-     * Returns a copy of this operation that counts as possibly having taken effect, even if it certainly failed. The
-     * checker uses the copy to test whether a failure that was reported wrongly would explain a violation.
+     * Returns a copy of this operation that is marked as possibly having taken effect. The checker uses the copy to
+     * find out whether an operation took effect although its client was told that it failed.
      */
     Effect<I, O> asIfPossible() {
         return new Effect<>(attempts, true);

@@ -56,10 +56,9 @@ public interface Model<S extends @Nullable Object, I, O extends @Nullable Object
     }
 
     /**
-     * Returns a predicate on states that speeds up the linearizability check. The checker abandons an order of
-     * operations as soon as the predicate rejects a state that this order reaches. So the predicate may reject a state
-     * only if no execution that produces all of {@code outputs} can pass through that state. The default predicate
-     * accepts every state.
+     * Returns a predicate that rejects impossible states, so that the linearizability check can skip them. A state is
+     * impossible if it occurs in no execution that produces all of {@code outputs}. Accepting every state, as the
+     * default does, is always correct.
      *
      * @param outputs the outputs of all completed operations in the partition that is being checked
      */

@@ -88,8 +88,8 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
     }
 
     /**
-     * Switches the advice that violation messages give about an incompletely saved state. From now on, the advice is
-     * about the checkpoints of on-disk state machines, not the snapshots of in-memory ones.
+     * Makes violation messages give advice for on-disk state machines, which save checkpoints. By default, the advice
+     * is for in-memory state machines, which save snapshots.
      */
     public void explainCheckpoints() {
         incompleteStateAdvice = "checkpoint must save all that was applied, also what is still in memory,"
@@ -398,8 +398,8 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
             private PinnedState pinned = machine.snapshot();
 
             /**
-             * Frees the state machine to take another snapshot. Copies this snapshot's bytes into memory, from where
-             * they can still be written later, and closes the state machine's own snapshot object.
+             * Copies this snapshot into memory, and closes the state machine's own snapshot object. The state machine
+             * is then free to take another snapshot.
              */
             void writeEarly() throws IOException {
                 byte[] state = bytes(pinned);

@@ -113,8 +113,8 @@ public final class NetworkFaults {
     }
 
     /**
-     * Simulates a firewall that refuses connections to {@code host} from most other hosts. For most of those hosts, the
-     * firewall also refuses connections from {@code host} to them.
+     * Simulates a firewall that refuses connections between {@code host} and most other hosts. Sometimes only the
+     * connections to {@code host} are refused.
      */
     public void refuseConnections(int host, SplittableRandom random) {
         for (int other = 0; other < processes.hosts(); other++) {

@@ -40,12 +40,8 @@ final class VersionFaults {
     }
 
     /**
-     * Simulates a rolling upgrade with rollbacks. This method releases a new application version, and schedules each
-     * host's upgrade for a random time. About half of the new versions also need a higher Coracle feature level.
-     *
-     * <p>As soon as a command that needs the new version is applied, a rollback follows: the host {@code victim}, or a
-     * newly added host, starts with the previous version. In half of the upgrades, another rollback happens at a random
-     * time.
+     * Simulates a rolling upgrade to a new application version. Once a command has used the new version, one host is
+     * started with the old version: either {@code victim} or a newly added host.
      */
     void inject(int victim, SplittableRandom random) {
         Runnable comeBack = () -> {

@@ -78,9 +78,8 @@ final class HarmfulRequest<C, R extends @Nullable Object> {
     }
 
     /**
-     * Sends the harmful request, checks that it harms no more members than allowed, and then unblocks the members that
-     * hang. This method does not check whether the request makes a member stop, because {@link Cluster} already reports
-     * such a stop as a violation.
+     * Sends one harmful request, and checks that it harms no more members than allowed. Does nothing unless the cluster
+     * is healthy and has a leader and at least two voters.
      */
     void run() {
         processes.run(SETTLING);
@@ -141,8 +140,7 @@ final class HarmfulRequest<C, R extends @Nullable Object> {
         processes.runUntil(() -> !hung.isEmpty(), TIMEOUT);
         CompletableFuture<?> behind = client.query(application.emptyQuery(host -> {}), TIMEOUT);
         if (random.nextBoolean()) {
-            // Sometimes make the leader step down now, before the member that runs the harmful query has noticed that
-            // the query hangs.
+            // Sometimes make the leader step down while the hanging query is still undetected.
             long term = Objects.requireNonNull(cluster.node(leader)).view().term();
             cluster.onMember(leader, "Raft.stepDown/1", raft -> raft.stepDown(term));
         }

@@ -32,9 +32,8 @@ final class KeyOperations {
     static final Span EXPIRING_SPAN = Span.prefix("map:" + EXPIRING + "/");
 
     /**
-     * The lowest limit that the simulated clients set on the size of the store's change history. A history of this size
-     * holds about 100 changes. That is small enough for frequent compactions, and large enough for the {@link Journal}
-     * to record each revision before the store compacts that revision away.
+     * The smallest size limit that clients set for the store's change history: about 100 changes. With a smaller limit,
+     * the store could discard a change before the simulation has recorded that change for its checks.
      */
     private static final long MIN_HISTORY_BYTES = 65_536;
 
@@ -144,9 +143,8 @@ final class KeyOperations {
     }
 
     /**
-     * Checks the result of {@code Store.capacity()}. A store that embeds a member must report a capacity, and a remote
-     * client must not. The capacity may include a heap limit only if this run simulates small heaps. Once heap usage
-     * reaches that limit, the capacity must say that the store refuses new keys and leases.
+     * Checks that {@code Store.capacity()} gives this user a plausible answer. The answer must be empty if, and only
+     * if, the user is a remote client.
      */
     private void checkCapacity(User user) {
         Optional<StoreCapacity> capacity = user.local("Store.capacity/0", user.store.capacity());

@@ -75,9 +75,8 @@ public final class SimProcess {
     private boolean applying;
 
     /**
-     * Code that simulates an application bug by throwing or hanging; null if no such bug is injected. The code runs
-     * whenever the state machine begins a snapshot, checkpoint or digest. While this field is set, commands are applied
-     * on a separate thread, so that the state machine can block in {@link #hang}.
+     * An injected application bug, or null if there is none. The bug runs at the start of each snapshot, checkpoint or
+     * digest, and may throw or hang.
      */
     private @Nullable Runnable pinCode;
 
@@ -460,9 +459,8 @@ public final class SimProcess {
             try {
                 await(future);
             } catch (InterruptedException e) {
-                // Keep waiting despite the interrupt. After this method returns, the caller waits for the future in a
-                // real, unsimulated way. If the future were not done by then, that wait would block the whole
-                // simulation.
+                // Keep waiting despite the interrupt. If this method returned before the future is done, the caller
+                // would block on the future and freeze the whole simulation.
                 beforeWait(future);
                 Thread.currentThread().interrupt();
             }
