@@ -147,9 +147,8 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
     }
 
     /**
-     * Deletes the data directory of a running member, as an operator might by mistake. This method also pauses the
-     * member for 20 ms, because a member checks only periodically whether its log files still exist. After the pause
-     * that check is due, so the member notices the deletion before it acknowledges anything else.
+     * Deletes the data directory of a running member, as an operator might by mistake. Also pauses the member for 20
+     * ms, so that its periodic check for missing log files runs before it acknowledges anything else.
      */
     public void removeDirectory(int host) {
         cluster.removeDirectory(host);

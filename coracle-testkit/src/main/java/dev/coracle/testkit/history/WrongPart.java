@@ -7,17 +7,14 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A subset of a history's operations that is enough to show that the history is not linearizable. This subset is called
- * the part. The part may begin in the middle of the history, so the checked system may be in one of several states at
- * that point. From none of these states does any order of the part's operations produce the outputs that the clients
- * saw.
+ * A subset of a history's operations that is enough to show that the history is not linearizable. No order of these
+ * operations produces the outputs that the clients saw. If the subset begins in the middle of the history, this holds
+ * for every state that the checked system could have reached by then.
  *
- * <p>The operations outside the part cannot explain those outputs either. If such an operation had not ended when the
- * part begins, the checker lets it take effect at any time after its call, or never. So a write is left out only if it
- * could not explain the outputs. If the part includes a retried operation, it includes all attempts of that operation.
+ * <p>The subset omits only operations that cannot explain the outputs. A retried operation is included with all of its
+ * attempts or not at all.
  *
- * <p>The part is small: the checker leaves out operations until no more can be left out, or until the checker reaches
- * its work limit. The result is not always the smallest possible part.
+ * <p>The checker makes the subset small, but does not always find the smallest one.
  *
  * @param <I> the type of the operations' inputs
  * @param <O> the type of the operations' outputs
@@ -81,10 +78,9 @@ public final class WrongPart<I, O extends @Nullable Object> {
     }
 
     /**
-     * Returns lines of text that explain to the user why this part of the history is not linearizable. The lines list
-     * the states that the checked system may have had before this part. They then show the longest valid order of
-     * operations that the checker found. They also name any operation that was recorded as failed, but whose success
-     * would explain the answers that the clients saw.
+     * Returns lines of text that explain why this part of the history is not linearizable. The text shows the possible
+     * starting states and the longest valid order of operations found. It also names operations that were recorded as
+     * failed but may have taken effect after all.
      */
     List<String> explanation() {
         return explanation;

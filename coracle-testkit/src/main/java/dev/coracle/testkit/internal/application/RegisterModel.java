@@ -47,10 +47,9 @@ final class RegisterModel implements Model<String, Object, String> {
     }
 
     /**
-     * Returns a predicate that lets the linearizability checker discard impossible values of a key early. The predicate
-     * restricts only keys whose value is an append-only list. Let L be the longest list in {@code outputs}, the answers
-     * that clients received. A list only grows, so every earlier value is a prefix of L, and every later value begins
-     * with L. The predicate rejects any other value.
+     * Returns a predicate with which the linearizability checker discards impossible values of an append-only list
+     * early. A list only grows, so a possible value is a prefix or an extension of the longest list in {@code outputs}.
+     * If no output is a list, every value passes.
      */
     @Override
     public Predicate<String> viable(List<String> outputs) {
@@ -69,8 +68,7 @@ final class RegisterModel implements Model<String, Object, String> {
     public Set<String> onlyIn(Object input, String output) {
         String[] words = words(input);
         return switch (words[0]) {
-            // A "get" can only have run in the state that it returned. Only a buggy member returns null. Null becomes
-            // the string "null", which equals no state, so the linearizability check fails as it should.
+            // A "get" can only have run in the state that it returned. A null answer is a bug, and matches no state.
             case "get" -> Set.of(String.valueOf(output));
             case "cas" -> "no".equals(output) ? Set.of() : Set.of(words[2]);
             default -> Set.of();

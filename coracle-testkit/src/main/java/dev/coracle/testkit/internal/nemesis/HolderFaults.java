@@ -21,9 +21,8 @@ import java.util.stream.Stream;
  */
 public final class HolderFaults {
     /**
-     * The slowest clock that a lock holder is given: 17% slow. The store's leases stay safe only if a member's clock
-     * runs at most a third faster than the holder's clock. A member's clock may be 10% fast, and the ratio 1.10 / 0.83
-     * is just below 4/3.
+     * The slowest clock that a lock holder is given: 17% slow, which is just within what the store's leases tolerate.
+     * Leases allow a member's clock to be a third faster than the holder's, and a member's clock may be 10% fast.
      */
     private static final int SLOWEST_PARTS_PER_MILLION = -170_000;
 

@@ -190,9 +190,8 @@ final class Inspections<C, R extends @Nullable Object> {
         long applied = node == null ? 0 : node.view().applied();
         Clock clock = processes.host(host).clock();
         long leaderlessNanos = clock.nanoTime() + WITHOUT_LEADER_NANOS;
-        // Even a member without a leader must include in its snapshot everything that it has applied so far. `known`
-        // supplies that minimum log index. If the member restarts during the call, it may forget its latest commit
-        // index, so the minimum is then 0.
+        // The log index that a snapshot must reach even without a leader. It drops to 0 if the member's process ends,
+        // because a restarted member may have forgotten its latest commit index.
         LongSupplier known = () -> process.hasEnded() ? 0 : applied;
         int way = random.nextInt(4);
         CompletableFuture<Long> covered = switch (way) {

@@ -147,9 +147,8 @@ final class LockOperations {
     }
 
     /**
-     * Makes the user's process acquire a private lock and never release it. This helps to detect lock keys that a bug
-     * leaves behind. All lock keys of a process share one lease in the store, and the private lock forces the process
-     * to keep renewing that lease. A leftover key therefore never expires, and a later check finds it.
+     * Makes the user's process hold a private lock forever, so that the process keeps renewing its lease. All lock keys
+     * of a process share one lease. Without the renewals, a lock key left behind by a bug could expire unnoticed.
      */
     private void keep(User user, SplittableRandom random) throws InterruptedException {
         Holds.AcquiredHold old = kept.get(user.process);

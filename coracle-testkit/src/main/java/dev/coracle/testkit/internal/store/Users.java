@@ -153,10 +153,8 @@ public final class Users {
         } catch (RaftException e) {
             context.note(user + " is told " + e.kind() + ", " + e.certainty() + ": " + e.getMessage());
         } catch (StoreException e) {
-            // The error FUTURE_REVISION is allowed if the cluster was restored from an older state during the
-            // operation. The restored cluster derives its first revision number from its wall clock. If that clock is
-            // behind, the new revision numbers are lower than those before the restore. A revision that a client saw
-            // before the restore then seems to lie in the future.
+            // A restore during the operation excuses FUTURE_REVISION. The restored cluster numbers its revisions from
+            // its wall clock, so they may be lower than a revision that the client has already seen.
             boolean wentBack = user.generation.isOver && e.kind() == StoreException.Kind.FUTURE_REVISION;
             if (!REFUSALS.contains(e.kind()) && !wentBack) {
                 context.violated(Invariant.STORE_CONTRACT, user + " is refused: " + e.getMessage());

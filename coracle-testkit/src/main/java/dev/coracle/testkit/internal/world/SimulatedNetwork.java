@@ -162,9 +162,8 @@ public final class SimulatedNetwork {
     }
 
     /**
-     * Tells whether any peer has tried to connect to the member that most recently listened at {@code address}. That
-     * member need not be running any more. An attempt counts only if the peer's handshake was addressed to that
-     * member's id.
+     * Tells whether the latest member at {@code address} has ever received a peer's handshake addressed to its own id.
+     * The member may have stopped since.
      */
     public boolean wasCalledByPeer(String address) {
         Endpoint endpoint = endpoints.get(address);
@@ -741,10 +740,9 @@ public final class SimulatedNetwork {
                     binding.incarnation(),
                     to,
                     advertised,
-                    // `starts` identifies the sender's recent startups, so that the receiver can detect a copied data
-                    // directory. Send an empty list if the sender's process has ended. In that case the handshake
-                    // exists only to deliver a frame that is still in flight. In a real network, the receiver would
-                    // have accepted that frame's connection earlier.
+                    // The receiver uses the sender's recent startups to detect a copied data directory. Omit them if
+                    // the sender's process has ended: on a real network, a frame still in flight would need no new
+                    // handshake.
                     process.hasEnded() ? List.of() : starts,
                     binding.admission().clusterName(),
                     binding.admission().clusterKind());
