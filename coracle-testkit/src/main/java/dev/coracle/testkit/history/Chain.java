@@ -19,8 +19,8 @@ final class Chain<V> extends AbstractList<V> {
     private final int size;
     private final int hash;
     /**
-     * The {@link Prefix} for which {@link Prefix#fits} most recently accepted this chain, or null if none has. When
-     * that {@code Prefix} checks a longer chain built on this one, it can skip the elements of this chain.
+     * Caches the last successful comparison of this chain in {@link Prefix#fits}, so that these elements need not be
+     * compared again. Null if no comparison has succeeded.
      */
     private @Nullable Prefix<V> fitted;
 

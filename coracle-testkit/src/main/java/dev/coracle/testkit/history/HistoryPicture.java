@@ -199,9 +199,8 @@ public final class HistoryPicture {
     }
 
     /**
-     * Begins one of the picture's two SVG elements, and draws the background of each client's row. If {@code isNames}
-     * is true, the element is the column of client names, and this method completes it. Otherwise the element is the
-     * timeline, and the caller must add the bars and the closing tag.
+     * Draws the background of each client's row in a new SVG element. If {@code isNames} is true, also draws the
+     * clients' names and closes the element. Otherwise the caller must close the element.
      */
     private void drawRows(Map<String, List<List<Bar>>> rows, int width, int height, boolean isNames) {
         svg.append("<svg class=\"%s\" width=\"%d\" height=\"%d\" role=\"img\">%n"

@@ -66,9 +66,8 @@ public final class Cluster<C, R extends @Nullable Object> implements AutoCloseab
     private static final long LAST_ANSWERS_NANOS = 1_000_000;
 
     /**
-     * How long {@link #removeDirectory} pauses a member whose data directory it has deleted. A member checks
-     * periodically that its log files still exist. The pause is longer than the interval between those checks, even on
-     * a slow clock, so the member notices the deletion as soon as it resumes.
+     * How long a member is paused after its data directory is deleted. The pause must outlast the interval at which a
+     * member checks that its log files exist, even on a slow clock.
      */
     private static final Duration FILE_CHECK_DELAY = Duration.ofMillis(20);
 

@@ -16,10 +16,7 @@ import java.util.SplittableRandom;
  * member gives a stale answer, the linearizability check finds it.
  */
 final class LeaderFaults {
-    /**
-     * Limits how often one run tests for stale reads by sending extra requests to a leader that may have been deposed.
-     * {@code TRANSFER_UNHEARD} faults, {@code REFUSALS} faults and {@code maybeProbe} each have this limit separately.
-     */
+    /** The maximum number of times that a run repeats each kind of test for stale reads from a former leader. */
     static final int MAX_PROBES = 12;
 
     private final Cluster<?, ?> cluster;
@@ -48,10 +45,8 @@ final class LeaderFaults {
     }
 
     /**
-     * Pauses the member on a host for a random time. If the member is the leader, this also tests for stale reads.
-     * Before the pause, clients read from the member, so that it may acquire a leader lease. Near the end of the pause,
-     * the clients write to the new leader and then read from the paused member. When the member resumes, it must not
-     * answer those reads from its outdated state.
+     * Pauses the member on a host for a random time. If the member is the leader, clients also test whether it serves
+     * stale reads when it resumes.
      */
     void freeze(int host, SplittableRandom random) {
         boolean leads = host == cluster.leader();
@@ -141,9 +136,7 @@ final class LeaderFaults {
 
     /**
      * Makes a leader fall so far behind that it must install a snapshot while its own clients still wait for answers.
-     * Drops all Raft messages to the leader while clients send it requests. The leader's outgoing messages still
-     * arrive, so the other members may commit those requests. A new leader then receives many more requests and takes a
-     * snapshot. Finally the network is repaired.
+     * Only Raft messages to the leader are dropped, so the other members may still commit those clients' requests.
      */
     void leaveBehind(int leader, SplittableRandom random) {
         network.deafen(leader);
@@ -160,9 +153,8 @@ final class LeaderFaults {
     }
 
     /**
-     * Tests for stale reads after a leadership transfer. First sends reads to the leader, so that it may acquire a
-     * leader lease. Then starts the transfer and drops all Raft messages to the old leader, so that the old leader does
-     * not learn of its successor. Clients then read from the old leader again.
+     * Tests for stale reads from a leader that has transferred its leadership but hears nothing from its successor.
+     * Clients also read before the transfer, so that the old leader may hold a leader lease.
      */
     void transferAndDeafen(int leader, SplittableRandom random) {
         extraClients.readAll(leader);

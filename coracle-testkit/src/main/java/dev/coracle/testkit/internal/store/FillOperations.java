@@ -30,8 +30,8 @@ public final class FillOperations {
     private final UserContext context;
 
     /**
-     * The keys that the store has written. {@code refused} holds the keys whose put was reported as a certain failure.
-     * Each key is put only once, so a key that is in both sets reveals a bug.
+     * The keys that the store has written. Each key is put only once, so it is a bug if a client was told that the put
+     * of one of these keys certainly failed.
      */
     private final Set<ByteString> stored = new HashSet<>();
 

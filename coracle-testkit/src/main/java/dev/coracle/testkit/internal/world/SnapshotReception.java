@@ -32,10 +32,7 @@ import org.jspecify.annotations.Nullable;
 public final class SnapshotReception {
     private static final Path STATE = MemberFiles.DIRECTORY.resolve("state");
 
-    /**
-     * Extra disk space that {@link #limitRoom} allows on top of twice the size of the state machine's data. It is
-     * enough for the small metadata files of a saved copy of that data (a checkpoint), but not for another data file.
-     */
+    /** Extra room for small metadata files when a host's disk space is limited. It is too small for a data file. */
     private static final int SLACK_BYTES = 400;
 
     /**
@@ -92,9 +89,8 @@ public final class SnapshotReception {
     }
 
     /**
-     * Arranges a crash in the middle of installing the next received snapshot. {@code kill} runs after the member has
-     * stored the snapshot file, and before the member records the snapshot in its Raft log. Call {@link #limitRoom}
-     * first: its listener is told if the restarted member fails to delete that file.
+     * Makes the member crash after it has stored the next received snapshot, but before it records that snapshot in its
+     * Raft log. The action {@code kill} must kill the member's process.
      */
     public void killAtNextStored(Runnable kill) {
         killAtNextStored = kill;
@@ -145,9 +141,7 @@ public final class SnapshotReception {
     }
 
     /**
-     * Checks that a Raft node which has just started has deleted a leftover snapshot file. Such a file exists if the
-     * host's previous process was killed after storing a received snapshot, but before recording the snapshot in its
-     * Raft log.
+     * Checks that a restarted Raft node has deleted any snapshot file whose installation was interrupted by a crash.
      */
     void onNodeStarted(SimDisk disk) {
         Path file = unrecorded;
