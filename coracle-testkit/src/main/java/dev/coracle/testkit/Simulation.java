@@ -137,7 +137,7 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
 
     /**
      * Returns a copy of this simulation that describes its runs, for debugging. The copy passes one line of text to
-     * {@code lines} for each notable event. The copy also leaves the members' log messages on; without a diary, a
+     * {@code lines} for each notable event. The copy also leaves the members' log messages on; otherwise a
      * simulation mutes those messages if the logging backend is Logback.
      */
     public Simulation<C, R, S> diary(Consumer<String> lines) {

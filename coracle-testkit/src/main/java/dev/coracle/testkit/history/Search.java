@@ -80,8 +80,8 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
      */
     private final long[] lowestCall;
     /**
-     * Caches the results of the method with the same name: element r is {@code mayComeNext(r)}, or null if that has not
-     * been computed yet.
+     * A cache for the method {@code mayComeNext}, indexed by the argument of that method. Null marks a result that has
+     * not been computed yet.
      */
     private final int[] @Nullable [] mayComeNext;
     /** For each answered operation, whether the operation only reads the state of the model and does not change it. */

@@ -43,8 +43,8 @@ public final class WrongPart<I, O extends @Nullable Object> {
     }
 
     /**
-     * Returns the partition of the history, such as one key, to which all operations of this part belong. The value
-     * comes from {@link Model#partition}.
+     * Returns what the non-linearizable operations have in common, such as the key that they all use. The value comes
+     * from {@link Model#partition}.
      */
     public Object partition() {
         return partition;

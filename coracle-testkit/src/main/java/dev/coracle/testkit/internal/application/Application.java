@@ -186,8 +186,8 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
     }
 
     private Numbered<C> decode(Host host, byte[] bytes) {
-        // Decoding may throw a simulated exception, but not while the member applies entries. A member must stop if it
-        // cannot decode a committed command, and the fault APPLICATION_THROWS is not meant to stop members.
+        // The fault APPLICATION_THROWS makes decoding throw. Committed commands are spared, because a member that
+        // cannot decode one must stop, and this fault is not meant to stop members.
         SimProcess process = host.process();
         if (process != null && !process.isApplying()) {
             maybeThrow(host);

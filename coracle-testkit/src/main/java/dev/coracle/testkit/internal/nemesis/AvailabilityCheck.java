@@ -70,7 +70,7 @@ public final class AvailabilityCheck {
      * @param victims the hosts that should stay broken if possible
      */
     void checkChange(List<Integer> victims, SplittableRandom random, Runnable change) {
-        // Once the repaired majority has committed a write, wait three election timeouts before running `change`. This
+        // Once the repaired majority has committed a write, wait three election timeouts before the next check. This
         // lets membership changes that were accepted earlier take effect first.
         LongConsumer settle = index -> processes.after(ELECTION_TIMEOUT.multipliedBy(3), () -> judge(change, index));
         new Trial(victims, random, settle).step();
@@ -155,8 +155,9 @@ public final class AvailabilityCheck {
         }
 
         /**
-         * Repairs and starts a majority of the voters, in every configuration that a repaired member uses. Returns
-         * false if too many voters of the last committed configuration have lost their disks.
+         * Repairs and starts enough members to form a majority. Members may disagree about who the voters are, so there
+         * must be a majority by the list of each repaired member. Returns false
+         * if too many voters of the last committed configuration have lost their disks.
          */
         private boolean healMajority() {
             boolean possible = healMajority(cluster.raftChecker().committedBy());

@@ -34,8 +34,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class HarmfulRequest<C, R extends @Nullable Object> {
     /**
-     * The timeout of the harmful request. It leaves a client enough time to try three members in turn. So if the client
-     * wrongly resends the request to one member after another, the check will see that happen.
+     * The timeout of a request that hangs each member that runs it. A client must not carry such a request from member
+     * to member. The timeout is long enough for a faulty client to reach three members, so that the check notices.
      */
     private static final Duration TIMEOUT = Duration.ofMillis(2_500);
 

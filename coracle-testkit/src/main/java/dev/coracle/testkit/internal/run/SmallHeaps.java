@@ -94,7 +94,8 @@ final class SmallHeaps {
     private boolean newLeader;
 
     /**
-     * Makes the members of {@code stores} start with small heaps, and begins to track the leaders' size limits.
+     * Makes the members of {@code stores} start with small heaps, and begins to track how many bytes of
+     * data each leader allows the store because of those heaps.
      *
      * @param writeNothing sends an empty write through the member on the given host, and runs the given callback if the
      *     write succeeds
@@ -219,24 +220,17 @@ final class SmallHeaps {
 
     /** Fills the store of a healthy cluster until it refuses growth, then empties it and requires that it grows again. */
     void fillAndEmpty(Operator operator) {
-        List<Member> members = operator.members();
-        long smallest = members.stream()
-                .map(member -> processes.host(operator.hostOf(member.address())))
-                .mapToLong(host -> heaps.getOrDefault(host, Heap.UNKNOWN).maxBytes())
-                .min()
-                .orElseThrow();
-        // Compute the size limit for keys, values and leases that the leader should use. With heaps this small, the
-        // store may use a quarter of the heap, minus 1/32 of the heap that is reserved for the history of changes.
-        long expected = smallest / 4 - smallest / 32;
+        // The smallest heap is looked up each time, because a member may still be joining.
         RunSteps.require(
                 Invariant.STATE_FITS_HEAPS,
                 processes.runUntil(
-                        () -> limitBytes <= Math.max(expected, usedBytes)
-                                && cluster.leader() >= 0
-                                && limitKnownTo(cluster.leader()) == expected,
+                        () -> cluster.leader() >= 0
+                                && limitKnownTo(cluster.leader()) == expectedLimit(operator)
+                                && limitBytes <= Math.max(expectedLimit(operator), usedBytes),
                         Timing.RECOVERY_LIMIT),
-                "the leader does not learn that the smallest heap, of " + smallest + " bytes, allows " + expected);
+                "the leader does not learn that the smallest heap allows " + expectedLimit(operator) + " bytes");
 
+        List<Member> members = operator.members();
         SimProcess process = processes.bootClient();
         Store store = Store.builder()
                 .requestTimeout(Timing.RECOVERY_LIMIT)
@@ -259,6 +253,17 @@ final class SmallHeaps {
                 succeeds(store.keys().put(FillOperations.put("again", FillOperations.MAX_VALUE_BYTES))),
                 "growth is still refused after the large values were deleted");
         process.host().kill();
+    }
+
+    /** Returns how many bytes of keys, values and leases the member with the smallest heap can hold. */
+    private long expectedLimit(Operator operator) {
+        long smallest = operator.members().stream()
+                .map(member -> processes.host(operator.hostOf(member.address())))
+                .mapToLong(host -> heaps.getOrDefault(host, Heap.UNKNOWN).maxBytes())
+                .min()
+                .orElse(0);
+        // With heaps this small, the store may use a quarter of the heap, minus 1/32 for the history of changes.
+        return smallest / 4 - smallest / 32;
     }
 
     /**

@@ -18,7 +18,6 @@ import dev.coracle.testkit.internal.cluster.Operator;
 import dev.coracle.testkit.internal.cluster.RemoteClient;
 import dev.coracle.testkit.internal.cluster.StoreCluster;
 import dev.coracle.testkit.internal.cluster.StoreProcesses;
-import dev.coracle.testkit.internal.nemesis.AvailabilityCheck;
 import dev.coracle.testkit.internal.nemesis.ExtraClients;
 import dev.coracle.testkit.internal.nemesis.HolderFaults;
 import dev.coracle.testkit.internal.nemesis.MemberFaults;

@@ -73,9 +73,9 @@ final class Holds {
     private final Map<String, AcquiredHold> lastWriters = new HashMap<>();
 
     /**
-     * The store keys that were written since the cluster was created or last restored from a backup. A lock holder
-     * whose key is not in this set acquired its lock before the restore. Such a holder is exempt from the check of
-     * mutual exclusion, but not from the check of fencing tokens.
+     * The store keys that were written since the cluster was created or last restored from a backup. Acquiring a lock
+     * writes a key, so a holder whose key is missing here acquired its lock before the restore. Such a holder is exempt
+     * from the check of mutual exclusion, but not from the check of fencing tokens.
      */
     private final Set<ByteString> ownKeys = new HashSet<>();
 

@@ -153,8 +153,8 @@ public final class Users {
         } catch (RaftException e) {
             context.note(user + " is told " + e.kind() + ", " + e.certainty() + ": " + e.getMessage());
         } catch (StoreException e) {
-            // A restore during the operation excuses FUTURE_REVISION. The restored cluster numbers its revisions from
-            // its wall clock, so they may be lower than a revision that the client has already seen.
+            // The error FUTURE_REVISION is acceptable if the cluster was restored during the operation. A restored
+            // cluster takes its revisions from its wall clock, so they may be lower than those that the client saw.
             boolean wentBack = user.generation.isOver && e.kind() == StoreException.Kind.FUTURE_REVISION;
             if (!REFUSALS.contains(e.kind()) && !wentBack) {
                 context.violated(Invariant.STORE_CONTRACT, user + " is refused: " + e.getMessage());
