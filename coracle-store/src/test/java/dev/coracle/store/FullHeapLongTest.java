@@ -3,6 +3,8 @@ package dev.coracle.store;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.Raft;
+import dev.coracle.store.internal.facade.DefaultStore;
+import dev.coracle.store.internal.model.Request;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -109,8 +111,7 @@ class FullHeapLongTest {
             start(options, follower);
             int batches = fill(store, shape, 0);
             awaitFollower(leader);
-            members.get(0).process().getOutputStream().close();
-            assertThat(members.get(0).process().waitFor()).isZero();
+            stopFollower();
 
             for (int i = 0; i < batches; i++) {
                 store.keys().txn(shape.batch(i, 0)).join();
@@ -121,6 +122,53 @@ class FullHeapLongTest {
             assertThat(leader.reports().join().get(1).snapshotIndex()).isGreaterThanOrEqualTo(snapshot);
             assertThat(store.capacity().orElseThrow().growthRefused()).isTrue();
         }
+    }
+
+    /** The members keep the results of writes for clients that may repeat them, and every snapshot has those too. */
+    @ParameterizedTest
+    @ValueSource(strings = {SERIAL, G1})
+    void aFullFollowerRestoresSnapshotsWithAllTheResultsThatSessionsKeep(String options) throws Exception {
+        try (Store store = PATIENT.start(member -> member.raftAddress("127.0.0.1:0")
+                .dataDirectory(root.resolve("leader"))
+                .catchUpEntries(1))) {
+            Raft<?, ?, ?> leader = store.member().orElseThrow();
+            String[] follower = {root.resolve("follower").toString(), leader.raftAddress()};
+            members.add(MemberProcess.start(options + " -Xmx128m", follower));
+            store.keys().put(Op.put("large", "x".repeat(60_000))).join();
+            fill(store, Shape.WITH_TTL, 0);
+            Request write = new Request.Write(Op.all(Op.delete(Span.of("absent")), Op.get(Span.of("large"))));
+            for (int i = 0; i < 600; i++) {
+                ((DefaultStore) store)
+                        .cluster()
+                        .openSession()
+                        .join()
+                        .propose(write)
+                        .join();
+            }
+            assertThat(leader.reports().join().get(0).sessionBytes()).isGreaterThan(30 << 20);
+
+            awaitFollower(leader);
+            stopFollower();
+
+            for (int i = 0; i < 3; i++) {
+                store.keys().delete(Op.delete(Span.of("absent"))).join();
+            }
+            long snapshot = leader.snapshot().join();
+            // First the follower receives the snapshot beside its old state, then it starts from that snapshot.
+            for (int start = 0; start < 2; start++) {
+                members.add(MemberProcess.start(options + " -Xmx128m", follower));
+                store.keys().delete(Op.delete(Span.of("absent"))).join();
+                awaitFollower(leader);
+                assertThat(leader.reports().join().get(1).snapshotIndex()).isGreaterThanOrEqualTo(snapshot);
+                stopFollower();
+            }
+        }
+    }
+
+    private void stopFollower() throws Exception {
+        Process process = members.get(members.size() - 1).process();
+        process.getOutputStream().close();
+        assertThat(process.waitFor()).isZero();
     }
 
     private void awaitFollower(Raft<?, ?, ?> leader) {

@@ -404,6 +404,8 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
 
     @Override
     public void restore(SnapshotMetadata metadata, InputStream data) throws IOException {
+        // A small heap has no room for the old results beside the snapshot's. If the restore fails, the member stops.
+        sessions.restore(Sessions.none());
         SnapshotHead head = format.readHead(data, metadata.confState(), membership.table());
         Check.that(
                 head.table().matches(metadata.confState()),

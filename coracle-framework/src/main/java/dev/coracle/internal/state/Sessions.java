@@ -347,27 +347,28 @@ public final class Sessions {
     }
 
     /** The inverse of {@link Pinned#write}. */
-    static Pinned decode(byte[] encoded) throws MalformedException {
-        ByteReader in = new ByteReader(encoded);
-        int version = in.int8("version");
+    static Pinned decode(SectionReader section) throws IOException, MalformedException {
+        int version = section.fields(1).int8("version");
         ByteReader.require(version == VERSION, "version", version + " is not known here, update this node");
         Map<Long, Session> read = new LinkedHashMap<>();
-        for (int i = in.count("sessions", 28); i > 0; i--) {
-            Session session = new Session(new SessionId(in.int64("index"), in.int64("nonce")));
-            session.lowest = in.int64("lowest");
-            for (int j = in.count("answers", 25); j > 0; j--) {
+        for (int i = section.count("sessions", 28); i > 0; i--) {
+            ByteReader head = section.fields(24);
+            Session session = new Session(new SessionId(head.int64("index"), head.int64("nonce")));
+            session.lowest = head.int64("lowest");
+            for (int j = section.count("answers", 25); j > 0; j--) {
+                ByteReader in = section.fields(25);
                 long sequence = in.int64("sequence");
                 long index = in.int64("index");
                 int checksum = in.int32("checksum");
                 int size = in.int32("size");
-                byte[] result = in.bool("kept") ? in.bytes("result") : null;
+                byte[] result = in.bool("kept") ? section.next(section.count("result", 1)) : null;
                 Answer answer = new Answer(index, checksum, size, result);
                 session.answers.put(sequence, answer);
                 session.bytes += answer.countedBytes();
             }
             read.put(session.id.index(), session);
         }
-        in.end("sessions");
+        section.end();
         return new Pinned(new ArrayList<>(read.values()));
     }
 }

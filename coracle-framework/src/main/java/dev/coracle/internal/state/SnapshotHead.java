@@ -8,7 +8,6 @@ import dev.coracle.raft.ConfState;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
-import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -106,7 +105,8 @@ public record SnapshotHead(
         try {
             MemberTable table = MemberTable.decode(readSection(section, data));
             section = "sessions";
-            Sessions.Pinned sessions = version == 1 ? Sessions.none() : Sessions.decode(readSection(section, data));
+            Sessions.Pinned sessions =
+                    version == 1 ? Sessions.none() : Sessions.decode(new SectionReader(section, data));
             section = "hash";
             byte[] hash = version == 1 ? new byte[0] : readSection(section, data);
             return new SnapshotHead(
@@ -131,13 +131,6 @@ public record SnapshotHead(
     }
 
     public static byte[] readSection(String section, InputStream data) throws IOException {
-        int length = new DataInputStream(data).readInt();
-        requireSectionSize(section, length);
-        // readNBytes allocates only for bytes that exist; the length is untrusted.
-        byte[] bytes = data.readNBytes(length);
-        if (bytes.length < length) {
-            throw new EOFException("the snapshot's " + section + " of " + length + " bytes end after " + bytes.length);
-        }
-        return bytes;
+        return new SectionReader(section, data).next(MAX_BYTES);
     }
 }

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.SessionId;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.node.Failure;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -40,6 +42,11 @@ class SessionsTest {
         return (Sessions.Outcome.Refused) outcome;
     }
 
+    private static Sessions.Pinned decode(byte[] bytes) throws IOException, MalformedException {
+        byte[] section = new ByteWriter().bytes(bytes).toByteArray();
+        return Sessions.decode(new SectionReader("sessions", new ByteArrayInputStream(section)));
+    }
+
     static byte[] encode(Sessions.Pinned pinned) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         try {
@@ -69,7 +76,7 @@ class SessionsTest {
         sessions.appliedWithUnknownSize(command(session, 1, 1, 1), 6);
         byte[] fixture = Files.readAllBytes(Path.of("src/test/resources/sessions-unknown-size"));
         assertThat(encode(sessions.pin())).isEqualTo(fixture);
-        sessions.restore(Sessions.decode(fixture));
+        sessions.restore(decode(fixture));
         assertThat(refusal(command(session, 1, 1, 1)).kind()).isEqualTo(Failure.Kind.RESULT_GONE);
     }
 
@@ -192,7 +199,7 @@ class SessionsTest {
 
         Sessions restored = new Sessions();
         restored.open(99, 99);
-        restored.restore(Sessions.decode(encode(pinned)));
+        restored.restore(decode(encode(pinned)));
         assertThat(restored.size()).isEqualTo(2);
         assertThat(encode(restored.pin())).isEqualTo(encode(pinned));
         for (int i = 1; i < Sessions.MAX_SESSIONS; i++) {
@@ -214,7 +221,7 @@ class SessionsTest {
             SessionId opened = sessions.open(10L * i, i);
             apply(command(opened, 1, 1, i), 10L * i + 1, RESULT);
             if (i == 4_500) {
-                other.restore(Sessions.decode(encode(sessions.pin())));
+                other.restore(decode(encode(sessions.pin())));
             } else if (i > 4_500) {
                 other.open(10L * i, i);
                 assertThat(other.find(command(opened, 1, 1, i))).isNull();
@@ -232,10 +239,10 @@ class SessionsTest {
         byte[] bytes = encode(sessions.pin());
         for (int length = 0; length < bytes.length; length++) {
             byte[] cut = Arrays.copyOf(bytes, length);
-            assertThatThrownBy(() -> Sessions.decode(cut)).isInstanceOf(MalformedException.class);
+            assertThatThrownBy(() -> decode(cut)).isInstanceOf(MalformedException.class);
         }
         bytes[0]++;
-        assertThatThrownBy(() -> Sessions.decode(bytes)).hasMessageContaining("update this node");
+        assertThatThrownBy(() -> decode(bytes)).hasMessageContaining("update this node");
     }
 
     @Test
