@@ -44,7 +44,7 @@ class HarnessBugsTest {
     /** Whether to hunt the bugs that no seed has found so far, instead of the usual ones. */
     private static final boolean ELUSIVE = Boolean.getBoolean("coracle.harness.elusive");
 
-    /** How many seeds may pass before a bug must be found. The usual bugs are found within 100. */
+    /** How many seeds may pass before a bug must be found. Most bugs are found by the first few. */
     private static final int SEEDS = Integer.getInteger("coracle.harness.seeds", ELUSIVE ? 2_000 : 200);
 
     /** Only bugs whose names contain a match of this pattern are planted. */
