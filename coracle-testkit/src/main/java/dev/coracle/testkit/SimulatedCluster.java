@@ -32,8 +32,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A {@link DiskStateMachine} gets real temporary directories, which {@link #close} removes. The state machine is
  * closed when its process ends.
  *
- * <p>Use an instance from one thread only. When that thread waits for a member's answer, for example in {@code join},
- * simulated time passes until the answer arrives.
+ * <p>Use an instance from one thread at a time. When that thread waits for a member's answer, for example in
+ * {@code join}, simulated time passes until the answer arrives. If two threads use it at once, both get an
+ * {@link IllegalStateException}.
  *
  * @param <C> the type of the commands
  * @param <R> the type of the results

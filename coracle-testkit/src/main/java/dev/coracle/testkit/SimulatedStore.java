@@ -6,8 +6,10 @@ import dev.coracle.testkit.internal.world.Processes;
 import java.time.Duration;
 
 /**
- * A {@link Store} whose members run in a {@link SimulatedCluster}. Use it from one thread only. While that thread
- * blocks in a call of a store, simulated time passes. Requests time out after one second.
+ * A {@link Store} whose members run in a {@link SimulatedCluster}. While the test blocks in a call of a store, simulated
+ * time passes. Requests time out after one second.
+ *
+ * <p>Use it from one thread at a time. If two threads use it at once, both get an {@link IllegalStateException}.
  *
  * <pre>{@code
  * try (SimulatedStore world = new SimulatedStore(seed, 3, Duration.ofSeconds(10))) {

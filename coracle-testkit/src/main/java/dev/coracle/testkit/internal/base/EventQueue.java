@@ -20,6 +20,8 @@ public final class EventQueue {
     /** If more events than this run at one instant, the simulation is taken to be in an endless loop. */
     private static final int MAX_EVENTS_AT_ONE_TIME = 1_000_000;
 
+    private final ThreadGuard guard = new ThreadGuard();
+
     private long[] times = new long[FIRST_CAPACITY];
     private long[] numbers = new long[FIRST_CAPACITY];
     private @Nullable Runnable[] actions = new Runnable[FIRST_CAPACITY];
@@ -40,6 +42,11 @@ public final class EventQueue {
     /** The number of events that have run since the simulated time last advanced. */
     private int eventsAtThisTime;
 
+    /** Returns the guard that a thread enters for as long as it lets simulated time pass. */
+    public ThreadGuard guard() {
+        return guard;
+    }
+
     /** Returns the simulated time that has passed since the simulation began. */
     public long nowNanos() {
         return nowNanos;
@@ -57,6 +64,15 @@ public final class EventQueue {
 
     /** Schedules an action for {@code delayNanos} from now. A negative delay counts as 0. */
     public void after(long delayNanos, Runnable action) {
+        boolean entered = guard.enter();
+        try {
+            add(delayNanos, action);
+        } finally {
+            guard.leave(entered);
+        }
+    }
+
+    private void add(long delayNanos, Runnable action) {
         if (size == times.length) {
             times = Arrays.copyOf(times, 2 * size);
             numbers = Arrays.copyOf(numbers, 2 * size);
