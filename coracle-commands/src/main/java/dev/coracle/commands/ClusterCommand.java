@@ -168,7 +168,7 @@ public final class ClusterCommand implements Runnable {
     int restore(
             @Parameters(paramLabel = "FILE", description = "The backup.") Path file,
             @Option(
-                            names = "--data-dir",
+                            names = {"--data-dir", "--data-directory"},
                             paramLabel = "DIR",
                             required = true,
                             description = "The member's data directory, missing or empty.")

@@ -2,6 +2,7 @@ package dev.coracle.commands;
 
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -11,6 +12,9 @@ import java.util.Set;
 import java.util.Stack;
 import java.util.StringJoiner;
 import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.IParameterPreprocessor;
 import picocli.CommandLine.Model.ArgGroupSpec;
@@ -21,11 +25,17 @@ import picocli.CommandLine.Model.OptionSpec;
 /**
  * Gives a command the options that its arguments lack from the environment: {@code --data-dir} is also {@code
  * CORACLE_DATA_DIR}. An argument wins over a variable, and an empty variable counts as none. Two variables for options that exclude
- * each other are refused. Set it as a command's {@code preprocessor}.
+ * each other are refused. An option with several names has a variable for each, and the first name wins. Set it as a command's
+ * {@code preprocessor}.
  */
 public class OptionsFromEnvironment implements IParameterPreprocessor {
+    private static final Pattern OPTION = Pattern.compile("(?<![\\w-])--[\\w-]+");
+
     /** Where each option that was no argument came from. */
     private final Map<String, String> sources = new LinkedHashMap<>();
+
+    /** For each name of an option that is set, the name by which it was set. */
+    private Map<String, String> usedNames = Map.of();
 
     /** Made by picocli, as the annotation of a command asks for it. */
     public OptionsFromEnvironment() {}
@@ -38,6 +48,7 @@ public class OptionsFromEnvironment implements IParameterPreprocessor {
         sources.clear();
         sources.putAll(options.complete(name -> System.getenv(variable(name)), OptionsFromEnvironment::variable));
         sources.putAll(options.complete(more(command, options::value), this::placeOf));
+        usedNames = options.usedNames();
         return false;
     }
 
@@ -60,16 +71,21 @@ public class OptionsFromEnvironment implements IParameterPreprocessor {
         return "the setting for " + option;
     }
 
-    /** Adds to an error's text where the options that it names were set, unless they were arguments. */
+    /**
+     * Adds to an error's text where the options that it names were set, unless they were arguments. An option with several names
+     * is called as it was set.
+     */
     public String withSources(String error) {
-        List<String> words = List.of(error.split("[^\\w-]+"));
+        String text = OPTION.matcher(error)
+                .replaceAll(name -> Matcher.quoteReplacement(usedNames.getOrDefault(name.group(), name.group())));
+        List<String> words = List.of(text.split("[^\\w-]+"));
         StringJoiner notes = new StringJoiner("; ", " (", ")").setEmptyValue("");
         sources.forEach((option, place) -> {
             if (words.contains(option)) {
                 notes.add(option + " is from " + place);
             }
         });
-        return error + notes;
+        return text + notes;
     }
 
     /** The options of one call of a command. */
@@ -97,38 +113,55 @@ public class OptionsFromEnvironment implements IParameterPreprocessor {
         /** What an option was set to, or null. */
         @Nullable
         String value(@Nullable String name) {
+            String used = usedNames().getOrDefault(name, name);
             List<String> ordered = inOrder();
             for (int i = 0; i < ordered.size(); i++) {
                 String argument = ordered.get(i);
-                if (argument.startsWith(name + "=")) {
-                    return argument.substring(String.valueOf(name).length() + 1);
+                if (argument.startsWith(used + "=")) {
+                    return argument.substring(String.valueOf(used).length() + 1);
                 }
-                if (argument.equals(name) && i + 1 < ordered.size()) {
+                if (argument.equals(used) && i + 1 < ordered.size()) {
                     return ordered.get(i + 1);
                 }
             }
             return null;
         }
 
+        Map<String, String> usedNames() {
+            Map<String, String> used = new HashMap<>();
+            for (OptionSpec option : command.options()) {
+                longNames(option).stream()
+                        .filter(given::contains)
+                        .findFirst()
+                        .ifPresent(chosen -> longNames(option).forEach(name -> used.put(name, chosen)));
+            }
+            return used;
+        }
+
+        private static List<String> longNames(OptionSpec option) {
+            return Stream.of(option.names()).filter(name -> name.startsWith("--")).toList();
+        }
+
         /** Adds the options that earlier sources have left open, and returns their places by their names. */
         Map<String, String> complete(UnaryOperator<@Nullable String> source, UnaryOperator<String> place) {
             List<OptionSpec> open = command.options().stream()
                     .filter(option -> !option.usageHelp() && !option.versionHelp())
-                    .filter(option -> option.longestName().startsWith("--") && !isExcluded(option, command.argGroups()))
+                    .filter(option -> !isExcluded(option, command.argGroups()))
                     .toList();
             Map<String, String> added = new LinkedHashMap<>();
             for (OptionSpec option : open) {
-                String name = option.longestName();
-                String value = source.apply(name);
-                // A flag that is off does not contradict its alternative.
-                boolean redundant = option.typeInfo().isBoolean()
-                        && "false".equalsIgnoreCase(value)
-                        && isExcluded(option, command.argGroups());
-                if (value != null && !value.isEmpty() && !redundant) {
-                    // The parser refuses options that exclude each other.
-                    arguments.add(name + "=" + value);
-                    given.add(name);
-                    added.put(name, place.apply(name));
+                for (String name : longNames(option)) {
+                    String value = source.apply(name);
+                    // A flag that is off does not contradict its alternative.
+                    boolean redundant = option.typeInfo().isBoolean()
+                            && "false".equalsIgnoreCase(value)
+                            && isExcluded(option, command.argGroups());
+                    if (value != null && !value.isEmpty() && !redundant && !isGiven(option)) {
+                        // The parser refuses options that exclude each other.
+                        arguments.add(name + "=" + value);
+                        given.add(name);
+                        added.put(name, place.apply(name));
+                    }
                 }
             }
             return added;

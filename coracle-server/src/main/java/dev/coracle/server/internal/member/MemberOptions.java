@@ -6,12 +6,13 @@ import dev.coracle.Member;
 import dev.coracle.RaftBuilder;
 import dev.coracle.TlsFiles;
 import dev.coracle.commands.DurationConverter;
+import dev.coracle.commands.SizeConverter;
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.server.DirectoryConverter;
 import dev.coracle.server.internal.base.Addresses;
 import dev.coracle.server.internal.base.Loggers;
-import dev.coracle.server.internal.settings.ClusterFile;
 import dev.coracle.server.internal.settings.ConfigException;
+import dev.coracle.server.internal.settings.FirstMembers;
 import dev.coracle.server.internal.settings.RaftifyConfig;
 import dev.coracle.server.internal.settings.RaftifyConfig.Concern;
 import java.io.IOException;
@@ -23,20 +24,23 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Option;
 
-/** The options of a member that {@code memstore} and {@code store} have in common. */
+/**
+ * The options of a member that {@code memstore} and {@code store} have in common. An option's second name is that of the
+ * builder's method. Errors are written with the first name, which is replaced if the other one was used.
+ */
 public abstract class MemberOptions {
 
     private final String command;
 
     @Option(
-            names = "--raft-addr",
+            names = {"--raft-addr", "--raft-address"},
             required = true,
             paramLabel = "HOST:PORT",
             description = "Where this member listens for the other ones.")
     private String raftAddress;
 
     @Option(
-            names = "--advertise-addr",
+            names = {"--advertise-addr", "--advertise-address"},
             paramLabel = "HOST:PORT",
             description = "Where the other members reach this one, if that is not --raft-addr.")
     private @Nullable String advertisedAddress;
@@ -45,7 +49,7 @@ public abstract class MemberOptions {
     private @Nullable Origin origin;
 
     @Option(
-            names = "--data-dir",
+            names = {"--data-dir", "--data-directory"},
             converter = DirectoryConverter.class,
             paramLabel = "DIR",
             description =
@@ -114,26 +118,30 @@ public abstract class MemberOptions {
 
     @Option(
             names = "--segment-bytes",
-            paramLabel = "N",
+            paramLabel = "SIZE",
+            converter = SizeConverter.ToInt.class,
             description = "The size of the log's files; default: 64000000.")
     private @Nullable Integer segmentBytes;
 
     /** How an empty folder becomes a member. */
     private static final class Origin {
         @Option(
-                names = "--peer-addr",
+                names = {"--peer-addr", "--join"},
                 paramLabel = "HOST:PORT",
-                description = "Joins the cluster of this member; asks it for 30 seconds at most.")
-        private @Nullable String peerAddress;
+                split = ",",
+                description = "Joins the cluster of these members; asks them for 30 seconds at most.")
+        private @Nullable List<String> peers;
 
         @Option(
-                names = "--cluster-config",
-                paramLabel = "FILE",
-                description = "Starts as one of the members in a file as raftify's cluster_config.toml.")
-        private @Nullable Path clusterFile;
+                names = {"--cluster-config", "--members"},
+                paramLabel = "MEMBERS",
+                description =
+                        "Starts as one of the first members: a list such as 1=a:7000,2=b:7000,3=c:7000, or a file as"
+                                + " raftify's cluster_config.toml.")
+        private @Nullable List<String> members;
 
         @Option(
-                names = "--companions",
+                names = {"--companions", "--bootstrap"},
                 paramLabel = "HOST:PORT",
                 split = ",",
                 description =
@@ -194,7 +202,7 @@ public abstract class MemberOptions {
     private @Nullable Certificates certificates;
 
     @Option(
-            names = "--cert-roles",
+            names = {"--cert-roles", "--certificate-roles"},
             description =
                     "With --cert: others may do what their certificates say, as members, clients or administrators.")
     private boolean certificateRoles;
@@ -325,30 +333,33 @@ public abstract class MemberOptions {
     private Consumer<RaftBuilder<?, ?, ?>> chooseOrigin(String advertised) throws ConfigException {
         if (origin == null) {
             return RaftBuilder::bootstrap;
-        } else if (origin.peerAddress != null) {
-            String peer = Addresses.parse("--peer-addr", origin.peerAddress).toString();
-            return builder -> builder.join(peer);
+        } else if (origin.peers != null) {
+            String[] peers = addresses("--peer-addr", origin.peers);
+            return builder -> builder.join(peers);
         } else if (origin.companions != null) {
-            if (origin.companions.isEmpty()) {
-                throw new IllegalArgumentException(
-                        "--companions: has no address; give host:port, or leave the option out");
-            }
-            String[] companions = origin.companions.stream()
-                    .map(companion ->
-                            Addresses.parse("--companions", companion.strip()).toString())
-                    .toArray(String[]::new);
+            String[] companions = addresses("--companions", origin.companions);
             return builder -> builder.bootstrap(companions);
-        } else if (origin.clusterFile != null) {
-            List<Member> members = ClusterFile.read(origin.clusterFile);
+        } else if (origin.members != null) {
+            String listOrFile = String.join(",", origin.members);
+            List<Member> members = FirstMembers.read("--cluster-config", listOrFile);
             if (members.stream().noneMatch(member -> member.address().equals(advertised))) {
                 throw new IllegalArgumentException(
                         (advertisedAddress == null ? "--raft-addr" : "--advertise-addr") + ": " + advertised
-                                + " is no member of " + origin.clusterFile + ", must be one of "
+                                + " is no member of " + listOrFile + ", must be one of "
                                 + members.stream().map(Member::address).collect(joining(", ")));
             }
             return builder -> builder.members(members);
         }
         return builder -> {};
+    }
+
+    private static String[] addresses(String option, List<String> typed) {
+        if (typed.isEmpty()) {
+            throw new IllegalArgumentException(option + ": has no address; give host:port, or leave the option out");
+        }
+        return typed.stream()
+                .map(address -> Addresses.parse(option, address.strip()).toString())
+                .toArray(String[]::new);
     }
 
     private Path defaultDirectory(HostPort raftHost) {

@@ -31,13 +31,13 @@ import picocli.CommandLine.Spec;
 /** The life of a process that runs one member: its signals, its web server, what it prints, and its exit status. */
 public final class MemberProcess {
     public static final String STARTS =
-            "The first start makes a new cluster of this one member; with --peer-addr it joins the cluster of that"
-                    + " member; with --cluster-config it is one of the members that the file lists. Every later start"
+            "The first start makes a new cluster of this one member; with --join it joins the cluster of other"
+                    + " members; with --members it is one of the first members of a new cluster. Every later start"
                     + " continues from what the data folder holds, whichever of these is given.";
     public static final String SOURCES =
             "Each option can also be a variable, --data-dir for example CORACLE_DATA_DIR, and a key in the table"
                     + " [${COMMAND-NAME}] of the file that --config names, such as data_dir. Arguments win over variables, and"
-                    + " these over the file.";
+                    + " these over the file. A SIZE is a number of bytes, or has a unit, as in 256MiB.";
     public static final String ENDED = "0:it left the cluster, was removed, or was ended by SIGTERM, SIGINT or SIGHUP";
     public static final String FAILED = "1:it could not start, or failed later; the standard error says why";
     public static final String WRONG_ARGUMENTS = "2:wrong arguments";

@@ -4,6 +4,7 @@ import dev.coracle.CommandRefusedException;
 import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
 import dev.coracle.codec.Dialect;
+import dev.coracle.commands.SizeConverter;
 import dev.coracle.server.internal.member.MemberOptions;
 import dev.coracle.server.internal.settings.ConfigException;
 import dev.coracle.server.internal.settings.RaftifyConfig;
@@ -26,14 +27,16 @@ public final class MapOptions extends MemberOptions {
 
     @Option(
             names = "--max-entry-bytes",
-            paramLabel = "N",
-            defaultValue = "1048576",
+            paramLabel = "SIZE",
+            converter = SizeConverter.ToInt.class,
+            defaultValue = "1MiB",
             description = "How long a value may be, about; the same for all members; default: ${DEFAULT-VALUE}.")
     private int maxEntryBytes;
 
     @Option(
             names = "--max-state-bytes",
-            paramLabel = "N",
+            paramLabel = "SIZE",
+            converter = SizeConverter.class,
             description = "How much memory the entries may take before values are refused; default: 2/5 of the heap.")
     private @Nullable Long maxStateBytes;
 

@@ -50,7 +50,8 @@ public record RaftifyConfig(
     private static final int MOST_TICKS = 10_000;
 
     private static final List<String> TABLES = List.of("raft_config", "raft", "cluster", "storage", "node");
-    private static final List<String> SETTINGS = List.of(
+    
+    static final List<String> SETTINGS = List.of(
             "tick_interval",
             "election_tick",
             "heartbeat_tick",
@@ -94,12 +95,18 @@ public record RaftifyConfig(
             Stream.concat(SETTINGS.stream(), WITHOUT_EFFECT.stream()).toList();
 
     /** Reads a file; besides these settings it may have a table with options, which {@link SettingsFile} reads. */
-    static TomlTable top(Path file, String optionsTable) throws ConfigException {
-        return TomlTable.read(
-                file,
-                Stream.of(TABLES, KEYS, List.of(optionsTable))
-                        .flatMap(List::stream)
-                        .toList());
+    static TomlTable top(Path file, String command, List<String> options) throws ConfigException {
+        List<String> keys =
+                Stream.of(TABLES, KEYS, List.of(command)).flatMap(List::stream).toList();
+        return TomlTable.read(file, keys, key -> {
+            if (key.equals("store") || key.equals("memstore")) {
+                return "[" + key + "] is for the command " + key + "; this command reads [" + command + "]";
+            }
+            return options.contains(key)
+                    ? "is an option; put it below [" + command + "]"
+                    : Spelling.advice(key, keys, "options belong below [" + command + "], and the top of the file takes "
+                            + "tick_interval, election_tick, heartbeat_tick, snapshot_interval and cluster_id");
+        });
     }
 
     /** Reads the settings of a file. */

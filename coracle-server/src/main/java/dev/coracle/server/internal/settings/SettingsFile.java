@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -32,6 +33,9 @@ public final class SettingsFile extends OptionsFromEnvironment {
             "max_entry_bytes",
             "max_state_bytes");
 
+    /** The keys for which an empty list would begin a cluster where one was to be joined. */
+    private static final Set<String> NEED_MEMBERS = Set.of("peer_addr", "cluster_config");
+
     // The file is read only once, since it may be a pipe.
     private RaftifyConfig config = RaftifyConfig.DEFAULT;
     private @Nullable ConfigException failure;
@@ -55,8 +59,9 @@ public final class SettingsFile extends OptionsFromEnvironment {
             return super.more(command, known);
         }
         try {
-            TomlTable top = RaftifyConfig.top(Path.of(file), command.name());
-            options = optionsIn(top, command);
+            List<String> keys = keys(command);
+            TomlTable top = RaftifyConfig.top(Path.of(file), command.name(), keys);
+            options = optionsIn(top, command, keys);
             config = RaftifyConfig.read(top);
         } catch (InvalidPathException e) {
             throw new ParameterException(command.commandLine(), "--config: " + e.getMessage(), e);
@@ -70,7 +75,7 @@ public final class SettingsFile extends OptionsFromEnvironment {
         TomlTable table = options;
         return name -> {
             try {
-                return table == null ? null : value(table, command.findOption(name));
+                return table == null ? null : value(table, command.findOption(name), key(name));
             } catch (ConfigException e) {
                 throw refusal(command, e);
             }
@@ -82,34 +87,46 @@ public final class SettingsFile extends OptionsFromEnvironment {
         return options == null ? option : options.place(key(option));
     }
 
-    private static @Nullable TomlTable optionsIn(TomlTable top, CommandSpec command) {
-        List<String> keys = command.options().stream()
+    private static List<String> keys(CommandSpec command) {
+        return command.options().stream()
                 .filter(option -> !option.usageHelp() && !option.hidden())
-                .map(option -> key(option.longestName()))
+                .flatMap(option -> Stream.of(option.names()))
+                .map(SettingsFile::key)
                 .filter(key -> !key.equals("config"))
                 .toList();
+    }
+
+    private static @Nullable TomlTable optionsIn(TomlTable top, CommandSpec command, List<String> keys) {
         try {
-            return top.table(command.name(), keys);
+            return top.table(
+                    command.name(),
+                    keys,
+                    key -> RaftifyConfig.SETTINGS.contains(key)
+                            ? "is no option; put it at the top of the file, above [" + command.name() + "]"
+                            : Spelling.advice(key, keys));
         } catch (ConfigException e) {
             throw refusal(command, e);
         }
     }
 
     /** An option's value as it would be typed, or null. The parser checks numbers, durations and flags. */
-    private @Nullable String value(TomlTable table, OptionSpec option) throws ConfigException {
-        String key = key(option.longestName());
+    private @Nullable String value(TomlTable table, OptionSpec option, String key) throws ConfigException {
         if (!table.has(key)) {
             return null;
         }
+        String firstKey = key(option.names()[0]);
+        if (!key.equals(firstKey) && table.has(firstKey)) {
+            throw table.bad(key, "is there twice, also as " + table.path(firstKey) + "; keep one");
+        }
         Class<?> type = option.auxiliaryTypes()[0];
         List<String> values = table.scalars(key, type == String.class || type == Path.class);
-        if (option.isMultiValue() && values.isEmpty()) {
+        if (option.isMultiValue() && values.isEmpty() && !NEED_MEMBERS.contains(firstKey)) {
             return null;
         }
         if (!option.isMultiValue() && values.size() > 1) {
             throw table.bad(key, "must be one value, not a list");
         }
-        if (values.stream().allMatch(String::isBlank) && !MAY_BE_EMPTY.contains(key)) {
+        if (values.stream().allMatch(String::isBlank) && !MAY_BE_EMPTY.contains(firstKey)) {
             throw table.bad(key, "must not be empty; give a value or remove the key");
         }
         String value = String.join(",", values);

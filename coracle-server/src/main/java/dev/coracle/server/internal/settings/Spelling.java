@@ -10,12 +10,16 @@ import java.util.Locale;
 final class Spelling {
     private Spelling() {}
 
+    /** What to say of an unknown key: the known one that it resembles, or else all of them. */
     static String advice(String unknown, List<String> keys) {
+        return advice(unknown, keys, "must be one of " + String.join(", ", keys));
+    }
+
+    static String advice(String unknown, List<String> keys, String otherwise) {
         String typed = unknown.toLowerCase(Locale.ROOT).replace('-', '_');
         String nearest = Collections.min(keys, Comparator.comparingInt(key -> distance(typed, key)));
-        return distance(typed, nearest) <= Math.max(2, nearest.length() / 3)
-                ? "did you mean " + nearest + "?"
-                : "must be one of " + String.join(", ", keys);
+        boolean resembles = distance(typed, nearest) <= Math.max(2, nearest.length() / 3);
+        return "unknown key, " + (resembles ? "did you mean " + nearest + "?" : otherwise);
     }
 
     /** Whether one character is wrong, missing or extra, or two have changed places. */

@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.TypeConversionException;
@@ -29,7 +30,8 @@ final class TomlTable {
     private final String name;
     private final JsonNode node;
 
-    private TomlTable(Path file, String source, String name, JsonNode node, List<String> keys) throws ConfigException {
+    private TomlTable(Path file, String source, String name, JsonNode node, List<String> keys, UnaryOperator<String> advice)
+            throws ConfigException {
         this.file = file;
         this.source = source;
         this.name = name;
@@ -40,7 +42,7 @@ final class TomlTable {
         for (Iterator<String> names = node.fieldNames(); names.hasNext(); ) {
             String key = names.next();
             if (!keys.contains(key)) {
-                throw new ConfigException(place(key) + ": unknown key, " + Spelling.advice(key, keys));
+                throw new ConfigException(place(key) + ": " + advice.apply(key));
             }
         }
     }
@@ -51,13 +53,18 @@ final class TomlTable {
      * @param keys those that may stand at its top
      */
     static TomlTable read(Path file, List<String> keys) throws ConfigException {
+        return read(file, keys, unknown -> Spelling.advice(unknown, keys));
+    }
+
+    /** Reads a file; {@code advice} tells what is wrong with an unknown key at its top. */
+    static TomlTable read(Path file, List<String> keys, UnaryOperator<String> advice) throws ConfigException {
         try (InputStream in = Files.newInputStream(file)) {
             byte[] bytes = in.readNBytes(MAX_FILE_BYTES + 1);
             if (bytes.length > MAX_FILE_BYTES) {
                 throw new ConfigException(file + ": is too large, must be at most " + MAX_FILE_BYTES + " bytes");
             }
             String source = decoded(bytes);
-            return new TomlTable(file, source, "", new TomlMapper().readTree(source), keys);
+            return new TomlTable(file, source, "", new TomlMapper().readTree(source), keys, advice);
         } catch (NoSuchFileException e) {
             throw new ConfigException(file + ": there is no such file");
         } catch (JsonProcessingException e) {
@@ -88,8 +95,14 @@ final class TomlTable {
     /** The table at {@code key}, or null. */
     @Nullable
     TomlTable table(String key, List<String> keys) throws ConfigException {
+        return table(key, keys, unknown -> Spelling.advice(unknown, keys));
+    }
+
+    /** The table at {@code key}, or null; {@code advice} tells what is wrong with an unknown key in it. */
+    @Nullable
+    TomlTable table(String key, List<String> keys, UnaryOperator<String> advice) throws ConfigException {
         JsonNode value = node.get(key);
-        return value == null ? null : new TomlTable(file, source, path(key), value, keys);
+        return value == null ? null : new TomlTable(file, source, path(key), value, keys, advice);
     }
 
     /** The tables of the array at {@code key}; none if there is no such key. */
@@ -101,7 +114,8 @@ final class TomlTable {
                 throw bad(key, "must be an array of tables");
             }
             for (int i = 0; i < array.size(); i++) {
-                tables.add(new TomlTable(file, source, path(key) + "[" + i + "]", array.get(i), keys));
+                tables.add(new TomlTable(
+                        file, source, path(key) + "[" + i + "]", array.get(i), keys, unknown -> Spelling.advice(unknown, keys)));
             }
         }
         return tables;

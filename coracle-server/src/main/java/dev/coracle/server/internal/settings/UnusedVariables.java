@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import picocli.CommandLine.Model.ArgGroupSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
@@ -29,15 +30,22 @@ public final class UnusedVariables {
         Map<String, OptionSpec> options = new TreeMap<>();
         parsed.commandSpec().options().stream()
                 .filter(option -> !option.usageHelp())
-                .forEach(option -> options.put(OptionsFromEnvironment.variable(option.longestName()), option));
+                .forEach(option -> Stream.of(option.names())
+                        .forEach(name -> options.put(OptionsFromEnvironment.variable(name), option)));
         List<String> warnings = new ArrayList<>();
         new TreeMap<>(environment).forEach((name, value) -> {
-            if (options.containsKey(name)) {
+            OptionSpec named = options.get(name);
+            if (named != null) {
+                String first = firstVariable(named);
                 if (value.isEmpty()) {
                     warnings.add(name + ": is empty, and counts as not set");
+                } else if (!first.equals(name) && !environment.getOrDefault(first, "").isEmpty()) {
+                    warnings.add(name + ": has no effect, since " + first + " is set");
                 }
             } else if (name.startsWith(PREFIX) && !FOREIGN.matcher(name).matches()) {
-                options.forEach((known, option) -> {
+                options.values().forEach(option -> {
+                    // Second names are common words: CORACLE_MEMBER is more likely a script's own variable.
+                    String known = firstVariable(option);
                     if (!value.isEmpty() && resembles(name, known) && !isDecided(option, parsed)) {
                         throw new IllegalArgumentException(
                                 name + ": unknown variable, did you mean " + known + "? Rename or unset it");
@@ -49,8 +57,12 @@ public final class UnusedVariables {
         return warnings;
     }
 
+    private static String firstVariable(OptionSpec option) {
+        return OptionsFromEnvironment.variable(option.names()[0]);
+    }
+
     /**
-     * Matches one typing error, and words that are spelled out, such as {@code DATA_DIRECTORY}. A wider match would refuse the
+     * Matches one typing error, and words that are spelled out, such as {@code PEER_ADDRESS}. A wider match would refuse the
      * variables of scripts: {@code REPLICAS} differs from {@code REPLACES} in two letters.
      */
     private static boolean resembles(String name, String known) {

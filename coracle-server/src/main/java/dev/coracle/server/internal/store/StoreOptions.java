@@ -1,6 +1,7 @@
 package dev.coracle.server.internal.store;
 
 import dev.coracle.TlsFiles;
+import dev.coracle.commands.SizeConverter;
 import dev.coracle.etcd.EtcdServer;
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.server.internal.base.Loggers;
@@ -20,6 +21,9 @@ import picocli.CommandLine.Option;
 public final class StoreOptions extends MemberOptions {
     private static final String LISTEN = "--listen-client-urls";
     private static final String ADVERTISE = "--advertise-client-urls";
+
+    /** A lease, the key that names its process, and the key in the lock's queue, with room for their names. */
+    private static final int LOCK_BYTES = 1024;
 
     @Option(
             names = LISTEN,
@@ -45,10 +49,11 @@ public final class StoreOptions extends MemberOptions {
 
     @Option(
             names = "--max-state-bytes",
-            paramLabel = "N",
+            paramLabel = "SIZE",
+            converter = SizeConverter.class,
             description =
                     "Sets for all members how much the keys and leases may take before growth is refused; at first"
-                            + " 134217728. The history takes up to 64 MiB more.")
+                            + " 128MiB. The history takes up to 64MiB more.")
     private @Nullable Long maxStateBytes;
 
     public StoreOptions() {
@@ -59,6 +64,14 @@ public final class StoreOptions extends MemberOptions {
     public @Nullable Long maxStateBytes() {
         if (maxStateBytes != null && maxStateBytes < 0) {
             throw new IllegalArgumentException("--max-state-bytes: " + maxStateBytes + " must not be negative");
+        }
+        if (maxStateBytes != null && maxStateBytes < LOCK_BYTES) {
+            // Not refused: such a limit is a way to stop all growth.
+            Loggers.STORE.warn(
+                    "--max-state-bytes: {} bytes leave no room for locks, which take up to {} bytes each, so the store will"
+                            + " refuse them as full. A number without a unit counts bytes; write a size such as 256MiB",
+                    maxStateBytes,
+                    LOCK_BYTES);
         }
         return maxStateBytes;
     }

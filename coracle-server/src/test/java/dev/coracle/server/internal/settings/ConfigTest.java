@@ -121,7 +121,7 @@ class ConfigTest {
             save_compacted_log = true                             | save_compacted_log: unknown key, did you mean save_compacted_logs?
             raft_config.election_ticks = 5                        | raft_config.election_ticks: unknown key, did you mean election_tick?
             Tick-Interval = 5                                     | Tick-Interval: unknown key, did you mean tick_interval?
-            colour = 5                                            | colour: unknown key, must be one of raft_config,
+            colour = 5                                            | colour: unknown key, options belong below [memstore],
             raft_config = 5                                       | raft_config: 5 must be a table
             save_compacted_logs = 1                               | save_compacted_logs: 1 must be true or false
             save_compacted_logs = 'true'                          | save_compacted_logs: "true" must be true or false
@@ -259,7 +259,7 @@ class ConfigTest {
     }
 
     private static RaftifyConfig read(Path file) throws ConfigException {
-        return RaftifyConfig.read(RaftifyConfig.top(file, "memstore"));
+        return RaftifyConfig.read(RaftifyConfig.top(file, "memstore", List.of()));
     }
 
     private Path file(String text) throws IOException {

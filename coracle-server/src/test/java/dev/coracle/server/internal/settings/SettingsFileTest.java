@@ -52,7 +52,7 @@ class SettingsFileTest {
     @Test
     void everyOptionRefusesEveryWrongType() throws IOException {
         for (OptionSpec option : command.getCommandSpec().options()) {
-            String key = option.longestName().substring(2).replace('-', '_');
+            String key = option.names()[option.usageHelp() ? 1 : 0].substring(2).replace('-', '_');
             Class<?> type = option.auxiliaryTypes()[0];
             List<String> wrong = new ArrayList<>(List.of("{}", "[{ a = 1 }]", "[[1]]", "'é'", "nan"));
             wrong.add(option.typeInfo().isBoolean() ? "1" : "true");
@@ -81,6 +81,15 @@ class SettingsFileTest {
             memstore.data_dir = 'data '                            | memstore.data_dir     | outer spaces
             memstore.peer_addr = ''                                | memstore.peer_addr    | must not be empty
             memstore.peer_addr = []                                | memstore.peer_addr    | must not be empty
+            memstore.join = []                                     | memstore.join         | must not be empty
+            memstore.members = []                                  | memstore.members      | must not be empty
+            memstore.members = ['a:1', 'b:1']                      | memstore.members      | --members: "a:1" must be ID=HOST:PORT
+            memstore.join = 'a'                                    | memstore.join         | --join:
+            memstore = { peer_addr = 'a:1', join = 'b:1' }         | memstore.join         | also as memstore.peer_addr
+            memstore.segment_bytes = '2GiB'                        | memstore.segment_bytes | less than 2GiB
+            memstore.tick_interval = 1                             | memstore.tick_interval | above [memstore]
+            raft_addr = 'a:1'                                      | raft_addr             | put it below [memstore]
+            store.raft_addr = 'a:1'                                | store                 | this command reads [memstore]
             memstore.companions = ['', '']                         | memstore.companions   | must not be empty
             memstore.companions = ','                              | memstore.companions   | has no address
             memstore = { peer_addr = 'a:1', companions = ['b:1'] } | memstore.companions   | mutually exclusive
@@ -99,8 +108,16 @@ class SettingsFileTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            peer_addr = ['a:1']                | --peer-addr       | a:1
-            peer_addr = 'a:1'; companions = [] | --peer-addr       | a:1
+            peer_addr = ['a:1']                | --peer-addr       | [a:1]
+            peer_addr = 'a:1'; companions = [] | --peer-addr       | [a:1]
+            join = ['a:1', 'b:1']              | --peer-addr       | [a:1, b:1]
+            bootstrap = 'a:1'                  | --companions      | [a:1]
+            members = ['1=127.0.0.1:8', '2=b:1'] | --cluster-config | [1=127.0.0.1:8,2=b:1]
+            data_directory = 'a'               | --data-dir        | a
+            advertise_address = ''; priority = 1 | --priority      | 1
+            max_state_bytes = '256MiB'         | --max-state-bytes | 268435456
+            max_entry_bytes = '64KiB'          | --max-entry-bytes | 65536
+            segment_bytes = 8_192              | --segment-bytes   | 8192
             companions = 'a:1,b:1'             | --companions      | [a:1, b:1]
             cluster_name = 2024 # année        | --cluster-name    | 2024
             cluster_name = 1.5                 | --cluster-name    | 1.5
@@ -118,7 +135,23 @@ class SettingsFileTest {
     }
 
     @Test
+    void anErrorCallsAnOptionAsItWasTyped() throws IOException {
+        assertThat(error("", "--raft-address=a")).startsWith("--raft-address: ");
+        assertThat(error("", ADDRESS, "--data-dir=")).contains("'--data-dir'");
+        assertThat(error("colour = 1", "--raft-address=a:1")).contains("colour: unknown key");
+    }
+
+    @Test
+    void theSecondVariableOfAnOptionCountsUnlessTheFirstIsSet() {
+        Map<String, String> environment =
+                Map.of("CORACLE_JOIN", "a:1", "CORACLE_DATA_DIR", "a", "CORACLE_DATA_DIRECTORY", "b");
+        assertThat(UnusedVariables.check(environment, command.parseArgs(ADDRESS)))
+                .containsExactly("CORACLE_DATA_DIRECTORY: has no effect, since CORACLE_DATA_DIR is set");
+    }
+
+    @Test
     void anArgumentOverridesTheFile() throws IOException {
+        assertThat(error("memstore.peer_addr = ''", ADDRESS, "--join=a:1", "--join=b:1")).isEmpty();
         assertThat(error("memstore = { peer_addr = '', companions = ['b:1'] }", ADDRESS, "--peer-addr=a:1"))
                 .isEmpty();
     }
@@ -145,7 +178,7 @@ class SettingsFileTest {
 
     @ParameterizedTest
     @ValueSource(
-            strings = {"PEER_ADR", "DATA_DRI", "PEER_ADDRESS", "DATADIR", "DATA_DIRECTORY", "CA_CERT", "CONFIG_FILE"})
+            strings = {"PEER_ADR", "DATA_DRI", "PEER_ADDRESS", "DATADIR", "CA_CERT", "CONFIG_FILE"})
     void aMisspelledVariableIsRefused(String name) {
         assertThatThrownBy(() -> UnusedVariables.check(Map.of("CORACLE_" + name, "a"), command.parseArgs(ADDRESS)))
                 .hasMessageStartingWith("CORACLE_" + name + ": unknown variable, did you mean");
@@ -153,7 +186,7 @@ class SettingsFileTest {
 
     @ParameterizedTest
     @ValueSource(
-            strings = {"REPLICAS", "CLUSTER_SIZE", "CLUSTER_MODE", "CLUSTER_NAMESPACE", "CONFIGMAP", "KEYSPACE", "HOME"
+            strings = {"REPLICAS", "CLUSTER_SIZE", "CLUSTER_MODE", "CLUSTER_NAMESPACE", "CONFIGMAP", "KEYSPACE", "HOME", "MEMBER"
             })
     void aScriptsOwnVariableIsNoMisspelling(String name) {
         assertThat(UnusedVariables.check(Map.of("CORACLE_" + name, "3"), command.parseArgs(ADDRESS)))

@@ -1,0 +1,36 @@
+package dev.coracle.server.internal.settings;
+
+import dev.coracle.Member;
+import dev.coracle.server.internal.base.Addresses;
+import java.io.File;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** Reads the first members of a cluster from an option: a list of {@code ID=HOST:PORT}, or the name of a {@link ClusterFile}. */
+public final class FirstMembers {
+    /** A text with an equals sign or a final port is meant as a list, unless there is such a file. */
+    private static final Pattern LIST = Pattern.compile(".*=.*|.*:[0-9]+");
+
+    private static final Pattern MEMBER = Pattern.compile("([1-9][0-9]{0,17})=(.*)");
+
+    private FirstMembers() {}
+
+    public static List<Member> read(String option, String listOrFile) throws ConfigException {
+        if (!LIST.matcher(listOrFile).matches() || new File(listOrFile).exists()) {
+            return ClusterFile.read(Path.of(listOrFile));
+        }
+        return Stream.of(listOrFile.split(",")).map(item -> member(option, item.strip())).toList();
+    }
+
+    private static Member member(String option, String item) {
+        Matcher member = MEMBER.matcher(item);
+        if (!member.matches()) {
+            throw new IllegalArgumentException(
+                    option + ": \"" + item + "\" must be ID=HOST:PORT with an id from 1, as in 1=a:7000,2=b:7000,3=c:7000");
+        }
+        return Member.voter(Long.parseLong(member.group(1)), Addresses.parse(option, member.group(2)).toString());
+    }
+}
