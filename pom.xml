@@ -74,6 +74,10 @@
     <jackson.version>2.23.1</jackson.version>
     <!-- A line that applications with Spring Boot 3 have, too. -->
     <micrometer.version>1.15.12</micrometer.version>
+    <spring-boot.version>3.5.16</spring-boot.version>
+    <spring.version>6.2.19</spring.version>
+    <spring-integration.version>6.5.10</spring-integration.version>
+    <shedlock.version>6.10.0</shedlock.version>
     <jmh.version>1.37</jmh.version>
     <errorprone.version>2.50.0</errorprone.version>
     <nullaway.version>0.14.4</nullaway.version>

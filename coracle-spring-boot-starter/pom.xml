@@ -10,11 +10,7 @@
   <name>Coracle Spring Boot starter</name>
   <description>A member of a Raft cluster in an application with Spring Boot 3 or 4, configured by its properties.</description>
   <properties>
-    <spring-boot.version>3.5.16</spring-boot.version>
-    <spring.version>6.2.19</spring.version>
     <micrometer.version>1.15.12</micrometer.version>
-    <spring-integration.version>6.5.10</spring-integration.version>
-    <shedlock.version>6.10.0</shedlock.version>
     <!-- The last version that was published. -->
     <shedlock-test-support.version>6.6.1</shedlock-test-support.version>
     <spring-boot-4.version>4.2.0</spring-boot-4.version>
