@@ -164,15 +164,21 @@ public final class Processes implements AutoCloseable {
      * holds.
      */
     public boolean runUntil(BooleanSupplier condition, Duration atMost) {
-        long untilNanos = events.nowNanos() + atMost.toNanos();
-        while (!condition.getAsBoolean()) {
-            boolean more = events.next(untilNanos);
-            check();
-            if (!more) {
-                return condition.getAsBoolean();
+        boolean entered = events.guard().enter();
+        try {
+            events.guard().check();
+            long untilNanos = events.nowNanos() + atMost.toNanos();
+            while (!condition.getAsBoolean()) {
+                boolean more = events.next(untilNanos);
+                check();
+                if (!more) {
+                    return condition.getAsBoolean();
+                }
             }
+            return true;
+        } finally {
+            events.guard().leave(entered);
         }
-        return true;
     }
 
     /**
@@ -188,11 +194,16 @@ public final class Processes implements AutoCloseable {
      * a deadline.
      */
     private void awaitAnswer(BooleanSupplier answered) {
-        if (events.isInEvent()) {
-            throw new IllegalStateException(
-                    "what happens in the simulated world cannot wait for an answer: let whenComplete go on with it");
+        boolean entered = events.guard().enter();
+        try {
+            if (events.isInEvent()) {
+                throw new IllegalStateException(
+                        "what happens in the simulated world cannot wait for an answer: let whenComplete go on with it");
+            }
+            runUntil(answered, FOR_EVER);
+        } finally {
+            events.guard().leave(entered);
         }
-        runUntil(answered, FOR_EVER);
     }
 
     /** Returns the current network address of each host of the cluster under test. */
@@ -297,6 +308,7 @@ public final class Processes implements AutoCloseable {
     }
 
     private void check() {
+        events.guard().check();
         if (violation == null) {
             violation = stepCheck.get();
         }
@@ -308,9 +320,14 @@ public final class Processes implements AutoCloseable {
     /** Kills every process. */
     @Override
     public void close() {
-        for (int host = 0; host < hosts.size(); host++) {
-            kill(host);
+        boolean entered = events.guard().takeOver();
+        try {
+            for (int host = 0; host < hosts.size(); host++) {
+                kill(host);
+            }
+            outsiders.forEach(Host::kill);
+        } finally {
+            events.guard().leave(entered);
         }
-        outsiders.forEach(Host::kill);
     }
 }
