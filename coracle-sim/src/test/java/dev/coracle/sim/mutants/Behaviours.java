@@ -46,8 +46,21 @@ record Behaviours(String name, List<Path> folders, Pattern classes) implements F
 
     @Override
     public Optional<String> search(CoreCopy core) throws Exception {
+        return firstFailure(core, testClasses());
+    }
+
+    /** Runs the whole class of the test that the place names. */
+    @Override
+    public Optional<String> searchAt(CoreCopy core, String place) throws Exception {
+        String suffix = "." + place.split("[.$]", 2)[0];
+        List<String> named =
+                testClasses().stream().filter(name -> name.endsWith(suffix)).toList();
+        return named.isEmpty() ? Optional.empty() : firstFailure(core, named);
+    }
+
+    private static Optional<String> firstFailure(CoreCopy core, List<String> testClasses) {
         LauncherDiscoveryRequest request = LauncherDiscoveryRequestBuilder.request()
-                .selectors(testClasses().stream()
+                .selectors(testClasses.stream()
                         .map(name -> DiscoverySelectors.selectClass(load(core, name)))
                         .toList())
                 .filters(TagFilter.excludeTags("long"))
@@ -109,7 +122,7 @@ record Behaviours(String name, List<Path> folders, Pattern classes) implements F
         @Override
         public void executionFinished(TestIdentifier identifier, TestExecutionResult result) {
             if (test == null && result.getStatus() == TestExecutionResult.Status.FAILED) {
-                test = "`" + sourceOf(identifier) + "`, test " + started;
+                test = sourceOf(identifier);
                 thrown = result.getThrowable().orElse(null);
                 stop.cancel();
             }

@@ -11,8 +11,8 @@ final class Document {
     private static final String HEAD = """
             # Planted bugs
 
-            Each of these %d bugs is a change of one place in the sources. The finders look for it in this order until one of them
-            finds it.
+            Each of these %d bugs is a change of one place in the sources. Unless it is still found where it was last found, the
+            finders look for it in this order until one of them finds it.
 
             """;
 
@@ -44,7 +44,7 @@ final class Document {
     }
 
     private static void table(StringBuilder text, Mutants.Group group, Map<Mutant, Map<String, String>> found) {
-        text.append("| bug | rule | found by | after |\n| --- | --- | --- | --- |\n");
+        text.append("| bug | rule | found by | at |\n| --- | --- | --- | --- |\n");
         for (Mutant mutant : group.mutants()) {
             Map.Entry<String, String> by =
                     found.get(mutant).entrySet().iterator().next();

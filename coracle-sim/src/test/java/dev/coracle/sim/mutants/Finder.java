@@ -7,6 +7,11 @@ interface Finder {
     /** The head of its column. */
     String name();
 
-    /** What it noticed, and after how much; empty if it went through all that it has, up to its limit. */
+    /** Returns the place that shows a bug, such as a script or a seed; empty if none does. */
     Optional<String> search(CoreCopy core) throws Exception;
+
+    /** Like {@link #search}, but may leave out all but a place that an earlier search returned, if it still exists. */
+    default Optional<String> searchAt(CoreCopy core, String place) throws Exception {
+        return search(core);
+    }
 }

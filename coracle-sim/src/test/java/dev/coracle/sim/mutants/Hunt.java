@@ -24,6 +24,33 @@ final class Hunt {
         return search(Map.of(mutant.file(), planted), finders, false, enough);
     }
 
+    /**
+     * Looks only at one place, which an earlier hunt has found.
+     *
+     * @param place the name of a finder, {@code ": "}, and what that finder noticed
+     */
+    static Map<String, String> at(String place, Mutant mutant, List<Finder> finders) throws Exception {
+        String[] parts = place.split(": ", 2);
+        return after(
+                mutant,
+                finders.stream()
+                        .filter(finder -> finder.name().equals(parts[0]))
+                        .<Finder>map(finder -> new Narrowed(finder, parts[1]))
+                        .toList());
+    }
+
+    private record Narrowed(Finder finder, String place) implements Finder {
+        @Override
+        public String name() {
+            return finder.name();
+        }
+
+        @Override
+        public Optional<String> search(CoreCopy core) throws Exception {
+            return finder.searchAt(core, place);
+        }
+    }
+
     /** What each finder notices of the core without a bug, with these files compiled anew: it ought to be nothing. */
     static Map<String, String> withoutABug(Set<String> files, List<Finder> finders) throws Exception {
         Map<String, String> sources = new TreeMap<>();

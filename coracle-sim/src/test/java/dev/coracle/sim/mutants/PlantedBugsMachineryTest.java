@@ -28,6 +28,16 @@ class PlantedBugsMachineryTest {
     }
 
     @Test
+    void aRememberedPlaceCountsOnlyIfItStillShowsTheBug() throws Exception {
+        Mutant mutant = Mutants.named("a candidate does not note its own vote");
+        List<Finder> finders = List.of(SCRIPTS, VOTE_TESTS);
+        assertThat(Hunt.at("own scripts: conf_changes_async", mutant, finders))
+                .isEqualTo(Map.of("own scripts", "conf_changes_async"));
+        assertThat(Hunt.at("own scripts: all_forms", mutant, finders)).isEmpty();
+        assertThat(Hunt.at("behaviours: RenamedTest.votes", mutant, finders)).isEmpty();
+    }
+
+    @Test
     void theCoreWithoutABugPassesEveryKindOfFinder() throws Exception {
         Set<String> files = Set.of("raft/Server.java", "raft/Candidate.java", "raft/RaftLog.java");
         assertThat(Hunt.withoutABug(files, List.of(SCRIPTS, FEW_CLUSTERS, SMALL_WORLDS, VOTE_TESTS)))

@@ -2,13 +2,16 @@ package dev.coracle.sim.mutants;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.contracts.mutants.KnownFinds;
 import dev.coracle.contracts.mutants.Mutant;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
@@ -35,6 +38,7 @@ class PlantedBugsTest {
     /** A bug that makes a finder run for ever fails after this long; its thread is lost. */
     private static final long LIMIT_MINUTES = 15;
 
+    private static final KnownFinds KNOWN = new KnownFinds("sim");
     private static final Map<Mutant, Future<Map<String, String>>> HUNTS = new LinkedHashMap<>();
     private static final Map<Mutants.Scope, Future<Map<String, String>>> CONTROLS = new EnumMap<>(Mutants.Scope.class);
     private static final Map<Mutant, Map<String, String>> FOUND = new HashMap<>();
@@ -53,9 +57,22 @@ class PlantedBugsTest {
         }
         for (Mutants.Group group : Mutants.GROUPS) {
             for (Mutant mutant : group.mutants()) {
-                HUNTS.put(mutant, threads.submit(() -> Hunt.after(mutant, Finders.of(group.scope()), 1)));
+                HUNTS.put(mutant, threads.submit(() -> hunt(mutant, Finders.of(group.scope()))));
             }
         }
+    }
+
+    /** Looks where the bug was last found, and then everywhere. */
+    private static Map<String, String> hunt(Mutant mutant, List<Finder> finders) throws Exception {
+        Optional<String> known = KNOWN.placeOf(mutant);
+        Map<String, String> found = known.isPresent() ? Hunt.at(known.get(), mutant, finders) : Map.of();
+        if (found.isEmpty()) {
+            found = Hunt.after(mutant, finders, 1);
+        }
+        for (Map.Entry<String, String> by : found.entrySet()) {
+            KNOWN.found(mutant, by.getKey() + ": " + by.getValue());
+        }
+        return found;
     }
 
     private static Set<String> filesOf(Mutants.Scope scope) {

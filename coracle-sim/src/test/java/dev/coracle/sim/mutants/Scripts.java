@@ -28,14 +28,27 @@ record Scripts(Path folder) implements Finder {
 
     @Override
     public Optional<String> search(CoreCopy core) throws Exception {
-        List<Path> scripts = scripts();
-        for (int i = 0; i < scripts.size(); i++) {
+        return firstFailure(core, scripts());
+    }
+
+    @Override
+    public Optional<String> searchAt(CoreCopy core, String place) throws Exception {
+        return firstFailure(
+                core,
+                scripts().stream().filter(script -> nameOf(script).equals(place)).toList());
+    }
+
+    private static String nameOf(Path script) {
+        return script.getFileName().toString().replace(".txt", "");
+    }
+
+    private static Optional<String> firstFailure(CoreCopy core, List<Path> scripts) throws Exception {
+        for (Path script : scripts) {
             ByteArrayOutputStream report = new ByteArrayOutputStream();
             Object status = core.call(
-                    "sim.script.Conformance", "run", List.of(scripts.get(i)), new PrintStream(report, false, UTF_8));
+                    "sim.script.Conformance", "run", List.of(script), new PrintStream(report, false, UTF_8));
             if (status.equals(SOME_FAILED)) {
-                String script = scripts.get(i).getFileName().toString().replace(".txt", "");
-                return Optional.of("`" + script + "`, script " + (i + 1));
+                return Optional.of(nameOf(script));
             }
             if (!status.equals(ALL_PASSED)) {
                 throw new IllegalStateException(report.toString(UTF_8));

@@ -21,7 +21,17 @@ record Seeds(String name, String className, int seeds) implements Finder {
 
     @Override
     public Optional<String> search(CoreCopy core) throws Exception {
-        for (long seed = 1; seed <= seeds; seed++) {
+        return firstFailure(core, 1, seeds);
+    }
+
+    @Override
+    public Optional<String> searchAt(CoreCopy core, String place) throws Exception {
+        long seed = Long.parseLong(place.substring("seed ".length()));
+        return firstFailure(core, seed, seed);
+    }
+
+    private Optional<String> firstFailure(CoreCopy core, long first, long last) throws Exception {
+        for (long seed = first; seed <= last; seed++) {
             try {
                 core.call(className, "run", seed);
             } catch (AssertionError | RuntimeException broken) {

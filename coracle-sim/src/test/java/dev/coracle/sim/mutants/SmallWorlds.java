@@ -25,7 +25,7 @@ record SmallWorlds(List<Long> limits) implements Finder {
                     core.call("raft.SmallWorlds", "search", world, limit, MAX_MILLIS);
                 } catch (AssertionError | RuntimeException broken) {
                     Hunt.requireOfTheCore(broken);
-                    return Optional.of("`" + world + "`, " + limit + " states");
+                    return Optional.of(world + ", " + limit + " states");
                 }
             }
         }

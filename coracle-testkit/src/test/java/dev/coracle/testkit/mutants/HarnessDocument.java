@@ -13,8 +13,8 @@ final class HarnessDocument {
     private static final String HEAD = """
             # Bugs that the simulation finds
 
-            Each of these %d bugs is a change of one place in the sources. The worlds of the seeds 1, 2, 3 and so on are run until
-            one of them shows it.
+            Each of these %d bugs is a change of one place in the sources. The seed that last showed it is run first, and then
+            the seeds 1, 2, 3 and so on, until one of them shows it.
 
             """;
 

@@ -1,5 +1,6 @@
 package dev.coracle.testkit.mutants;
 
+import dev.coracle.contracts.mutants.KnownFinds;
 import dev.coracle.contracts.mutants.Mutant;
 import dev.coracle.contracts.mutants.ProjectCopy;
 import java.nio.file.Path;
@@ -9,11 +10,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * Plants a bug in a copy of the project, and runs seeds in order until one finds it. Bugs in the store and in
- * checkpoints are hunted by their own simulations.
+ * Plants a bug in a copy of the project, and runs seeds until one finds it: the seed that found it last, then all others
+ * in order. Bugs in the store and in checkpoints are hunted by their own simulations.
  */
 final class HarnessHunt {
     private static final List<Path> FOLDERS = Stream.concat(
@@ -22,6 +24,8 @@ final class HarnessHunt {
                             .stream(),
                     Stream.of(ProjectCopy.testClasses("testkit")))
             .toList();
+
+    private static final KnownFinds KNOWN = new KnownFinds("testkit");
 
     private HarnessHunt() {}
 
@@ -33,18 +37,26 @@ final class HarnessHunt {
      */
     record Found(String invariant, long seed) {}
 
-    /** Returns the first seed that finds a bug, or empty if none of the first {@code seeds} does. */
+    /** Returns a seed that finds a bug, or empty if none of the first {@code seeds} does. */
     static Optional<Found> after(Mutant mutant, int seeds) throws Exception {
-        return search(Map.of(mutant.file(), mutant.plantIn(ProjectCopy.source(mutant.file()))), seeds, any -> true);
+        return hunt(mutant, seeds, any -> true);
     }
 
-    /**
-     * Returns the first seed in which a bug breaks the invariant that its rule names. Earlier seeds may break other
-     * invariants.
-     */
+    /** Returns a seed in which a bug breaks the invariant that its rule names. Other seeds may break other ones. */
     static Optional<Found> byItsRule(Mutant mutant, int seeds) throws Exception {
-        return search(
-                Map.of(mutant.file(), mutant.plantIn(ProjectCopy.source(mutant.file()))), seeds, mutant.rule()::equals);
+        return hunt(mutant, seeds, mutant.rule()::equals);
+    }
+
+    private static Optional<Found> hunt(Mutant mutant, int seeds, Predicate<String> counts) throws Exception {
+        LongStream known = KNOWN.placeOf(mutant).stream().mapToLong(Long::parseLong);
+        Optional<Found> found = search(
+                Map.of(mutant.file(), mutant.plantIn(ProjectCopy.source(mutant.file()))),
+                LongStream.concat(known, LongStream.rangeClosed(1, seeds)).distinct(),
+                counts);
+        if (found.isPresent()) {
+            KNOWN.found(mutant, Long.toString(found.get().seed()));
+        }
+        return found;
     }
 
     /** Recompiles these files without a bug, and returns the first seed that fails nevertheless. */
@@ -53,16 +65,16 @@ final class HarnessHunt {
         for (String file : files) {
             sources.put(file, ProjectCopy.source(file));
         }
-        return search(sources, seeds, any -> true);
+        return search(sources, LongStream.rangeClosed(1, seeds), any -> true);
     }
 
-    private static Optional<Found> search(Map<String, String> sources, int seeds, Predicate<String> counts)
+    private static Optional<Found> search(Map<String, String> sources, LongStream seeds, Predicate<String> counts)
             throws Exception {
         String file = sources.keySet().iterator().next();
         String kind = file.startsWith("store/") ? "store" : file.contains("/checkpoint/") ? "disk" : "plain";
         Map<String, byte[]> changed = ProjectCopy.compile(FOLDERS, sources);
         try (ProjectCopy copy = new ProjectCopy(FOLDERS, changed)) {
-            for (long seed = 1; seed <= seeds; seed++) {
+            for (long seed : seeds.toArray()) {
                 String invariant = String.valueOf(copy.call("testkit.mutants.SeedWorld", "run", seed, kind));
                 if (!invariant.isEmpty() && counts.test(invariant)) {
                     requireLoaded(copy, sources.keySet());

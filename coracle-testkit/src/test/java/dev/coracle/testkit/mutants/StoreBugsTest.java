@@ -9,7 +9,7 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 
-/** Plants each of the {@link StoreBugs}, and runs seeds from 1 on until one shows it. */
+/** Plants each of the {@link StoreBugs}, and runs seeds until one shows it. */
 @Tag("long")
 @Tag("background")
 class StoreBugsTest {

@@ -1,0 +1,57 @@
+package dev.coracle.contracts.mutants;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * Remembers where each planted bug was last found, so that a hunt can look there first. An entry is only a hint: the
+ * hunt must still see the failure, and searches everything if it does not.
+ *
+ * <p>The file has a line for each bug: its name, {@code " = "}, and the place. With {@code -Dcoracle.finds.write}, the
+ * hunts bring it up to date.
+ */
+public final class KnownFinds {
+    private static final String SEPARATOR = " = ";
+
+    private final Path file;
+    private final Map<String, String> places = new TreeMap<>();
+
+    /** Reads {@code known-finds.txt} among the test resources of a module. */
+    public KnownFinds(String module) {
+        file = ProjectCopy.root().resolve("coracle-" + module + "/src/test/resources/known-finds.txt");
+        try {
+            for (String line : Files.readAllLines(file)) {
+                String[] parts = line.split(SEPARATOR, 2);
+                places.put(parts[0], parts[1]);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Returns where the bug was last found. */
+    public synchronized Optional<String> placeOf(Mutant bug) {
+        return Optional.ofNullable(places.get(bug.name()));
+    }
+
+    /** Notes where the bug was found. A new place is written to the file if that was asked for, and else printed. */
+    public synchronized void found(Mutant bug, String place) throws IOException {
+        if (place.equals(places.put(bug.name(), place))) {
+            return;
+        }
+        if (Boolean.getBoolean("coracle.finds.write")) {
+            Files.write(
+                    file,
+                    places.entrySet().stream()
+                            .map(entry -> entry.getKey() + SEPARATOR + entry.getValue())
+                            .toList());
+        } else {
+            System.out.println("-Dcoracle.finds.write would remember: " + bug.name() + SEPARATOR + place);
+        }
+    }
+}
