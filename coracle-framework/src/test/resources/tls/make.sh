@@ -95,6 +95,7 @@ echo | openssl cms -sign -signer member.pem -inkey ec.key -stream -outform DER -
 certutil -N -d "$tmp" --empty-password
 pk12util -d "$tmp" -i openssl.p12 -W secret
 pk12util -d "$tmp" -o nss.p12 -n member -W secret
+python3 fewer-rounds.py
 copy -destkeystore keytool.jceks -deststoretype JCEKS
 keytool -genseckey -keyalg AES -keysize 128 -alias other -keystore keytool.jceks -storepass secret -keypass another
 copy -destkeystore two-passwords.jks -deststoretype JKS -srcalias member -destkeypass another

@@ -60,6 +60,10 @@ class NodesOnThreadsTest {
     private static final int OPEN_WRITES = 24;
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(120);
     private static final long DEADLINE_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    /** For writes to a member that is cut off. They cannot succeed, and would soon keep all others waiting for room. */
+    private static final long SHORT_DEADLINE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
     private static final int GROUP = 0;
 
     @TempDir
@@ -421,14 +425,16 @@ class NodesOnThreadsTest {
             try {
                 for (long number = 1; !stopped; number++) {
                     room.acquire();
-                    RaftNode node = members[random.nextInt(MEMBERS)].node;
+                    Member member = members[random.nextInt(MEMBERS)];
+                    RaftNode node = member.node;
                     if (node == null) {
                         room.release();
                         continue;
                     }
                     byte[] data = new byte[Long.BYTES + random.nextInt(600)];
                     ByteBuffer.wrap(data).putLong(number);
-                    node.propose(data, System.nanoTime() + DEADLINE_NANOS, new Write());
+                    long patience = member.cable.cut ? SHORT_DEADLINE_NANOS : DEADLINE_NANOS;
+                    node.propose(data, System.nanoTime() + patience, new Write());
                 }
             } catch (InterruptedException e) {
                 trouble.compareAndSet(null, e);

@@ -13,6 +13,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -27,6 +31,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("long")
 final class SystemCallSweepTest {
     private static final int KILLED = 128 + 9;
+
+    /** How many run at once. Each takes turns with its tracer, and so uses one core at most. */
+    private static final int PROCESSES = 2;
 
     @TempDir
     private Path root;
@@ -75,15 +82,27 @@ final class SystemCallSweepTest {
         try (Stream<String> lines = Files.lines(trace)) {
             calls = lines.filter(line -> line.contains(call + "(")).count();
         }
-        int stopped = 0;
+        List<Callable<Boolean>> runs = new ArrayList<>();
         for (long n = 1; n <= calls; n++) {
             Path directory = Files.createDirectory(root.resolve("run" + n));
-            List<String> said = new ArrayList<>();
             String where = injection + " at call " + n + " of " + calls + " of " + call;
-            int exit = run(directory, call, injection + ":when=" + n, Path.of("/dev/null"), said);
-            assertThat(exit).as("%s: %s", where, said).isIn(0, status);
-            check(directory, said, where);
-            stopped += exit == status ? 1 : 0;
+            String fault = injection + ":when=" + n;
+            runs.add(() -> {
+                List<String> said = new ArrayList<>();
+                int exit = run(directory, call, fault, Path.of("/dev/null"), said);
+                assertThat(exit).as("%s: %s", where, said).isIn(0, status);
+                check(directory, said, where);
+                return exit == status;
+            });
+        }
+        int stopped = 0;
+        ExecutorService threads = Executors.newFixedThreadPool(PROCESSES);
+        try {
+            for (Future<Boolean> run : threads.invokeAll(runs)) {
+                stopped += run.get() ? 1 : 0;
+            }
+        } finally {
+            threads.shutdownNow();
         }
         System.out.println(call + ", " + injection + ": stopped " + stopped + " times at " + calls + " calls");
         assertThat(stopped).isGreaterThan(2);
