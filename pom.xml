@@ -89,6 +89,8 @@
     <coracle.test.jvm.options/>
     <!-- How many JVMs run the test classes of a module. -->
     <coracle.test.forks>2</coracle.test.forks>
+    <!-- The number for modules whose tests spend much of their time waiting for timeouts, sockets and disks. -->
+    <coracle.test.forks.waiting>3</coracle.test.forks.waiting>
     <!-- The tag of tests that take minutes each; the profile `long` runs them and no others. -->
     <coracle.test.groups/>
     <coracle.test.excluded.groups>long</coracle.test.excluded.groups>
@@ -180,6 +182,8 @@
             -->
             <forkCount>${coracle.test.forks}</forkCount>
             <reuseForks>true</reuseForks>
+            <!-- The same order everywhere. This one starts the slowest classes early, so that no JVM is left to finish alone. -->
+            <runOrder>reversealphabetical</runOrder>
             <argLine>${coracle.test.jvm} ${coracle.test.jvm.options}</argLine>
             <groups>${coracle.test.groups}</groups>
             <excludedGroups>${coracle.test.excluded.groups}</excludedGroups>
@@ -293,7 +297,23 @@
         <coracle.test.groups>long</coracle.test.groups>
         <!-- These use the whole machine. -->
         <coracle.test.forks>1</coracle.test.forks>
+        <coracle.test.forks.waiting>1</coracle.test.forks.waiting>
         <coracle.test.jvm>-XX:+UseSerialGC</coracle.test.jvm>
+        <coracle.test.excluded.groups/>
+      </properties>
+    </profile>
+
+    <!--
+      The long tests that only compute: `mvn -Pbackground verify -pl coracle-testkit -am`. Each planted bug loads the
+      project's classes anew and runs them for seconds, so the optimizing compiler would double the processor time.
+    -->
+    <profile>
+      <id>background</id>
+      <properties>
+        <coracle.test.groups>background</coracle.test.groups>
+        <coracle.test.forks>1</coracle.test.forks>
+        <coracle.test.forks.waiting>1</coracle.test.forks.waiting>
+        <coracle.test.jvm>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</coracle.test.jvm>
         <coracle.test.excluded.groups/>
       </properties>
     </profile>

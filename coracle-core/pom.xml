@@ -13,4 +13,13 @@
     <!-- Annotations only. Nothing is needed at run time, but a module that requires one of ours is not compiled without. -->
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
   </dependencies>
+  <profiles>
+    <!-- The random clusters run the same classes for minutes, which pays for the optimizing compiler. -->
+    <profile>
+      <id>background</id>
+      <properties>
+        <coracle.test.jvm>-XX:+UseSerialGC</coracle.test.jvm>
+      </properties>
+    </profile>
+  </profiles>
 </project>

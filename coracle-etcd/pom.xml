@@ -9,6 +9,9 @@
   <artifactId>coracle-etcd</artifactId>
   <name>Coracle store over etcd's API</name>
   <description>Serves etcd's v3 gRPC API from a member of a store.</description>
+  <properties>
+    <coracle.test.forks>${coracle.test.forks.waiting}</coracle.test.forks>
+  </properties>
   <dependencies>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-store</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>

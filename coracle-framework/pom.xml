@@ -9,6 +9,9 @@
   <artifactId>coracle</artifactId>
   <name>Coracle framework</name>
   <description>A replicated state machine in twenty lines: membership, forwarding, linearizable reads, TLS.</description>
+  <properties>
+    <coracle.test.forks>${coracle.test.forks.waiting}</coracle.test.forks>
+  </properties>
   <dependencies>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-node</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-codec</artifactId></dependency>

@@ -9,6 +9,9 @@
   <artifactId>coracle-server</artifactId>
   <name>Coracle server</name>
   <description>The commands store and memstore: one member as a process, with its options, settings files and web server.</description>
+  <properties>
+    <coracle.test.forks>${coracle.test.forks.waiting}</coracle.test.forks>
+  </properties>
   <dependencies>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-codec</artifactId></dependency>

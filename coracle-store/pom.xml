@@ -9,6 +9,9 @@
   <artifactId>coracle-store</artifactId>
   <name>Coracle store</name>
   <description>Locks, elections, maps and counters, with no state machine to write.</description>
+  <properties>
+    <coracle.test.forks>${coracle.test.forks.waiting}</coracle.test.forks>
+  </properties>
   <dependencies>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle</artifactId></dependency>
     <dependency><groupId>org.pcollections</groupId><artifactId>pcollections</artifactId><version>${pcollections.version}</version></dependency>

@@ -9,6 +9,9 @@
   <artifactId>coracle-transport-grpc</artifactId>
   <name>Coracle transport over gRPC</name>
   <description>Messages, snapshots and requests between our own nodes, and raftify's service, on one gRPC port.</description>
+  <properties>
+    <coracle.test.forks>${coracle.test.forks.waiting}</coracle.test.forks>
+  </properties>
   <dependencies>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-node</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-codec</artifactId></dependency>

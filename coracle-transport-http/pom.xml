@@ -9,6 +9,9 @@
   <artifactId>coracle-transport-http</artifactId>
   <name>Coracle transport over HTTP</name>
   <description>etcd's rafthttp, byte for byte, over Netty: for clusters that Go nodes share with ours.</description>
+  <properties>
+    <coracle.test.forks>${coracle.test.forks.waiting}</coracle.test.forks>
+  </properties>
   <dependencies>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-node</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-codec</artifactId></dependency>

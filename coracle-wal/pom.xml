@@ -9,6 +9,9 @@
   <artifactId>coracle-wal</artifactId>
   <name>Coracle WAL</name>
   <description>The write-ahead log and the snapshots of a node, in etcd's files.</description>
+  <properties>
+    <coracle.test.forks>${coracle.test.forks.waiting}</coracle.test.forks>
+  </properties>
   <dependencies>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-node</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-codec</artifactId></dependency>
