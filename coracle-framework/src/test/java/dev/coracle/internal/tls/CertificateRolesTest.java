@@ -169,9 +169,9 @@ class CertificateRolesTest {
                 .isFalse();
     }
 
-    /** The table of SECURITY.md about roles, its head first. */
+    /** The table of the guide to TLS about roles, its head first. */
     private static List<List<String>> table() throws Exception {
-        return Files.readString(Path.of("../SECURITY.md"))
+        return Files.readString(Path.of("../docs/guide/tls.md"))
                 .lines()
                 .dropWhile(line -> !line.startsWith("| request |"))
                 .takeWhile(line -> line.startsWith("|"))
