@@ -18,6 +18,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -30,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * Collects how a member is to run, and starts it. Only {@link #raftAddress} and {@link #dataDirectory}, or else {@link
  * #inMemory}, have no default.
  *
- * <p>The start mode, {@link #bootstrap}, {@link #join} or {@link #members}, counts once: a directory that holds a node
+ * <p>The start mode, {@link #bootstrap}, {@link #join}, {@link #members} or {@link #founders}, counts once: a directory that holds a node
  * already continues as that node, with the id, the cluster and the members that it knows. What contradicts them is a
  * {@link StartException}.
  *
@@ -210,6 +211,39 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
         List<Member> sorted = new ArrayList<>(members);
         sorted.sort((a, b) -> Long.compareUnsigned(a.id(), b.id()));
         settings.mode = new Settings.Mode.Listed(List.copyOf(sorted));
+        return this;
+    }
+
+    /**
+     * One setting for all members, whenever they start and whatever their directories hold, as the pods of a StatefulSet need
+     * it. An empty directory asks these addresses, and:
+     *
+     * <ul>
+     *   <li>joins their cluster with a new id if there is one, which needs a majority of its voters. It takes the place of a
+     *       member that had its address, so a member whose directory was lost replaces itself. So does one that was removed;
+     *   <li>founds a cluster with the others if its {@link #advertiseAddress} is in the list, and <b>all</b> of them have
+     *       answered for one {@link #requestTimeout} that they are empty;
+     *   <li>otherwise waits, <b>without a time limit</b>, and logs for whom. An interrupt ends the wait.
+     * </ul>
+     *
+     * <p>If the addresses are {@code NAME-0}, {@code NAME-1} and so on with the same domain and port, the next six such names
+     * are asked too, so that later members are found when all founders have lost their directories. Native dialect only.
+     *
+     * @param addresses of the first members, usually three, in any order; the same on all members, also on later ones
+     */
+    public RaftBuilder<C, R, S> founders(String... addresses) {
+        String name = settings.name("founders");
+        if (addresses.length == 0) {
+            throw new IllegalArgumentException(name + ": give the address of at least one member");
+        }
+        Set<String> sorted = new TreeSet<>();
+        for (String address : addresses) {
+            HostAndPort.require(name, address, 1);
+            if (!sorted.add(address)) {
+                throw new IllegalArgumentException(name + ": the address " + address + " is there twice");
+            }
+        }
+        settings.mode = new Settings.Mode.Founders(List.copyOf(sorted));
         return this;
     }
 
@@ -572,7 +606,8 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
      * Starts the member. Returns when it has restored its newest snapshot and takes requests; there need not be a leader
      * yet. With {@link #join} that is when the cluster has taken it in, for which there are six times {@link
      * #requestTimeout}. With {@link #members} each of the others is asked once before, and what is missing then is
-     * waited for afterwards: requests fail for want of a leader until enough of the others are there.
+     * waited for afterwards: requests fail for want of a leader until enough of the others are there. With {@link
+     * #founders} an empty directory first waits until it can found or join a cluster, however long that takes.
      *
      * @throws IllegalArgumentException if a value breaks a rule, naming the field, the value and the rule
      * @throws StartException if the member may not or cannot start

@@ -134,7 +134,7 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
      * @param admission who may talk to it
      * @param listener hears of refusals
      * @param callHandler answers requests
-     * @param raftServiceHandler answers raftify's requests
+     * @param raftServiceHandler answers raftify's requests; null if they are not served
      * @param serverCredentials TLS for those who call, or null
      * @param channelCredentials TLS for those who are called, or null
      */
@@ -151,7 +151,7 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
             Admission admission,
             TransportListener listener,
             CallHandler callHandler,
-            RaftServiceHandler raftServiceHandler,
+            @Nullable RaftServiceHandler raftServiceHandler,
             @Nullable ServerCredentials serverCredentials,
             @Nullable ChannelCredentials channelCredentials) {}
 

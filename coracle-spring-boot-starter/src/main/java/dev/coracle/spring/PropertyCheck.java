@@ -85,11 +85,13 @@ final class PropertyCheck {
     }
 
     private static List<Critical> critical(RaftProperties given) {
-        boolean hasPeers = given.members() != null || given.join() != null || given.bootstrap() != null;
+        boolean hasPeers = 
+                given.founders() != null || given.members() != null || given.join() != null || given.bootstrap() != null;
         return List.of(
                 new Critical("join", hasPeers, "join.*|peeraddr"),
                 new Critical("members", hasPeers, "companions"),
                 new Critical("bootstrap", hasPeers, ""),
+                new Critical("founders", hasPeers, ""),
                 new Critical("replaces", given.replaces() != null, ""),
                 new Critical("learner", given.learner(), ""),
                 new Critical("clusterName", given.clusterName() != null, ""),

@@ -24,9 +24,11 @@ import org.springframework.util.unit.DataSize;
  * @param dataDirectory Where the member keeps its log, its snapshots and its identity.
  * @param inMemory Whether the member keeps everything in memory instead, and loses it when it stops. Overrides
  *     data-directory and require-data.
+ * @param founders Addresses of the first members, the same on all members, also on later ones. A member without data founds
+ *     the cluster with them or joins it, and waits until it can.
  * @param members First members of a new cluster, the same on each of them: their addresses by their ids.
  * @param id Which of the members this one is, if its address does not tell.
- * @param join Addresses of members whose cluster this one joins if it has no data. Overrides members and id.
+ * @param join Addresses of members whose cluster this one joins if it has no data. Overrides founders, members and id.
  * @param bootstrap Addresses to ask for a cluster to join before a member without data begins a new one.
  * @param replaces With join: id of a lost member whose place the new one takes.
  * @param learner With join: whether the new member gets the log and answers reads, but does not vote.
@@ -70,6 +72,7 @@ record RaftProperties(
         @Nullable String advertiseAddress,
         @Nullable Path dataDirectory,
         @DefaultValue("false") boolean inMemory,
+        @Nullable List<String> founders,
         @Nullable Map<Long, String> members,
         @Nullable Long id,
         @Nullable List<String> join,
@@ -221,11 +224,19 @@ record RaftProperties(
                     group.nameOf("bootstrap") + ": " + bootstrap + " must not be given with " + group.nameOf("members")
                             + " or " + group.nameOf("join") + ", which also say how a member without data begins");
         }
+        if (founders != null && (members != null || bootstrap != null)) {
+            throw new IllegalArgumentException(
+                    group.nameOf("founders") + ": " + founders + " must not be given with " + group.nameOf("members")
+                            + " or " + group.nameOf("bootstrap") + ", which also say how a member without data begins");
+        }
         // Spring cannot unset a map, so an emptied instance and a test both inherit the members of the shared file.
         boolean isTestOnAnyPort =
                 inMemory && dataDirectory != null && raftAddress != null && raftAddress.endsWith(":0");
         if (members == null) {
             set(id, builder::id);
+            if (!isTestOnAnyPort) {
+                set(founders, addresses -> builder.founders(addresses.toArray(String[]::new)));
+            }
             set(join, addresses -> builder.join(addresses.toArray(String[]::new)));
             set(bootstrap, addresses -> builder.bootstrap(addresses.toArray(String[]::new)));
         } else if (join != null && !join.isEmpty()) {

@@ -390,6 +390,14 @@ public record ClusterFile(
         return firstMembers.stream().anyMatch(first -> first.id() == id);
     }
 
+    /**
+     * Returns whether the cluster was founded with the incarnation of each initial member, so that no id needs a confirmation.
+     * In no other case does a node confirm its own id.
+     */
+    public boolean knowsAllFounders() {
+        return confirmed.containsKey(id);
+    }
+
     private static Member firstMember(long id, String value) {
         int space = value.indexOf(' ');
         return new Member(

@@ -39,6 +39,9 @@ public final class DataDirectory implements AutoCloseable {
 
     private static final String TEMPORARY_SUFFIX = ".tmp";
 
+    /** Stands between the name of a file that was set aside and the id of its member. */
+    private static final String LEFT = ".left-";
+
     /** The suffix of the file next to a log that records how much of the log is durable. */
     private static final String SYNCED_SUFFIX = ".synced";
 
@@ -72,6 +75,9 @@ public final class DataDirectory implements AutoCloseable {
     /** Set while other members are known to have the first level; its value lists their ids. */
     private final MarkerFile firstLevel;
 
+    /** Set while an empty directory waits for its cluster; its value is {@link #promisedIncarnation}. */
+    private final MarkerFile waiting;
+
     /** A separate lock, so that a hanging write of the start history does not block other users of this object. */
     private final Object startsLock = new Object();
 
@@ -95,6 +101,7 @@ public final class DataDirectory implements AutoCloseable {
         founder = new MarkerFile(disk, path, "founder");
         restoring = new MarkerFile(disk, path, "restoring");
         firstLevel = new MarkerFile(disk, path, "level-1");
+        waiting = new MarkerFile(disk, path, "waiting");
     }
 
     /** Creates the stand-in for an in-memory node. */
@@ -181,7 +188,7 @@ public final class DataDirectory implements AutoCloseable {
     private void readMarkers(Disk storage) throws StorageException {
         try {
             for (String name : storage.list(path)) {
-                List.of(awaitsVote, founder, restoring, firstLevel).forEach(marker -> marker.recognize(name));
+                List.of(awaitsVote, founder, restoring, firstLevel, waiting).forEach(marker -> marker.recognize(name));
             }
         } catch (IOException e) {
             throw ClusterFile.ioFailure("list", path, e);
@@ -361,6 +368,30 @@ public final class DataDirectory implements AutoCloseable {
         founder.set(clusterId);
     }
 
+    /** The incarnation that this empty directory has told others, who may have founded a cluster with it; 0 for none. */
+    public long promisedIncarnation() {
+        String value = waiting.value();
+        return value != null && value.matches("[0-9a-f]{1,16}") ? Long.parseUnsignedLong(value, 16) : 0;
+    }
+
+    /**
+     * Durably sets {@link #promisedIncarnation}. It must be 0 again before a node runs here: otherwise the directory could
+     * claim that node's id again after losing its other files.
+     */
+    public synchronized void setPromisedIncarnation(long incarnation) throws StorageException {
+        requireOpen();
+        waiting.set(incarnation == 0 ? null : Long.toHexString(incarnation));
+    }
+
+    /** Returns whether a former member was {@linkplain #setAside set aside} here. */
+    public boolean holdsFormerMember() throws StorageException {
+        try {
+            return disk != null && disk.list(path).stream().anyMatch(name -> name.startsWith(ClusterFile.NAME + LEFT));
+        } catch (IOException e) {
+            throw ClusterFile.ioFailure("list", path, e);
+        }
+    }
+
     /** Returns whether the directory holds an unfinished restore. */
     public boolean isRestoring() {
         return restoring.value() != null;
@@ -479,7 +510,7 @@ public final class DataDirectory implements AutoCloseable {
      * cluster file is renamed last, so that the operation is repeated after a crash.
      */
     public synchronized void setAside(long id) throws StorageException {
-        String suffix = ".left-" + Long.toUnsignedString(id);
+        String suffix = LEFT + Long.toUnsignedString(id);
         Disk storage = Objects.requireNonNull(disk, "an in-memory node has no files to set aside");
         List<String> files = List.of(StartHistory.NAME, ClusterFile.NAME);
         for (String name : List.of(WAL, OTHER_LOG, SNAPSHOTS, Checkpoints.NAME, StartHistory.NAME, ClusterFile.NAME)) {

@@ -1,5 +1,6 @@
 package dev.coracle.internal.identity;
 
+import dev.coracle.codec.Dialect;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Kinds;
 import dev.coracle.internal.directory.ClusterFile;
@@ -62,11 +63,15 @@ public final class PeerAdmission implements Admission {
 
     @Override
     public Verdict admitKind(String clusterKind) {
-        return Kinds.match(settings.kind, clusterKind)
+        return admitKind(settings.kind, clusterKind);
+    }
+
+    static Verdict admitKind(String ownKind, String clusterKind) {
+        return Kinds.match(ownKind, clusterKind)
                 ? Verdict.ACCEPTED
                 : Verdict.refused(
                         RefusalCode.CLUSTER,
-                        "the cluster at this address runs " + Kinds.describe(settings.kind)
+                        "the cluster at this address runs " + Kinds.describe(ownKind)
                                 + ", but the caller expects " + Kinds.describe(clusterKind) + ". Correct the address");
     }
 
@@ -150,6 +155,17 @@ public final class PeerAdmission implements Admission {
             return known.incarnation();
         }
         return directory.member().confirmed().getOrDefault(other, 0L);
+    }
+
+    /** Tells an empty directory that there is a cluster. */
+    public void tellPresence(CallHandler.Responder responder) {
+        ClusterFile file = directory.member();
+        if (file.dialect() == Dialect.NATIVE) {
+            responder.answer(
+                    Presence.InCluster.of(file, settings.seedAddresses()).encode());
+        } else {
+            responder.refuse("the cluster at this address speaks raft-rs's dialect");
+        }
     }
 
     /** Confirms a node's identity, after durably recording that its id is accepted with this incarnation only. */

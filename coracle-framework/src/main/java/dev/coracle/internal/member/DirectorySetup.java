@@ -13,6 +13,7 @@ import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.identity.ClusterSearch;
 import dev.coracle.internal.identity.FounderCheck;
 import dev.coracle.internal.membership.ReserveIdTask;
 import dev.coracle.internal.membership.Ticket;
@@ -40,6 +41,7 @@ import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -85,7 +87,7 @@ final class DirectorySetup {
     ClusterFile prepare(long deadlineNanos) throws StartException, StorageException {
         ClusterFile found = directory.file();
         if (found != null && found.state() == ClusterFile.State.LEFT) {
-            if (!(settings.mode instanceof Settings.Mode.Join)) {
+            if (!(settings.mode instanceof Settings.Mode.Join || settings.mode instanceof Settings.Mode.Founders)) {
                 throw new StartException(
                         StartException.Kind.LEFT,
                         name("dataDirectory") + ": " + directory.path() + " holds " + Ids.nameOf(found.id())
@@ -101,6 +103,7 @@ final class DirectorySetup {
             VersionFloor.requireAtStart(settings, directory);
             FounderCheck.requireReleased(settings, directory);
             requireSameCluster(found);
+            directory.setPromisedIncarnation(0);
             return found;
         }
         if (directory.isRestoring()) {
@@ -124,10 +127,11 @@ final class DirectorySetup {
                     + ClusterFile.NAME + " that identifies its owner. Put the rest of the directory back if it was"
                     + " moved; otherwise move the snapshot elsewhere");
         }
-        ClusterFile file = newMember(deadlineNanos);
+        ClusterFile file = settings.mode instanceof Settings.Mode.Founders ? foundOrJoin() : newMember(deadlineNanos);
         directory.setFounder(
                 file.dialect() == Dialect.NATIVE && file.firstMembers().size() == 1);
         directory.setClusterFile(file);
+        directory.setPromisedIncarnation(0);
         return file;
     }
 
@@ -172,12 +176,19 @@ final class DirectorySetup {
         Map<String, byte[]> replies = callAll(settings.seedAddresses(), CallKind.IDENTIFY, Kinds.NONE);
         replies.values().removeIf(reply -> belongsTo(settings.ignoreCluster, reply));
         if (!replies.isEmpty() && replies.values().stream().noneMatch(reply -> belongsTo(found.clusterId(), reply))) {
-            throw contradiction(name(settings.mode instanceof Settings.Mode.Join ? "join" : "bootstrap") + ": "
+            throw contradiction(name(modeSetting()) + ": "
                     + String.join(", ", replies.keySet()) + " belongs to another cluster than "
                     + Ids.nameOf(found.id()) + " in " + directory.path() + ", which is alone in its own. To"
                     + " join that other cluster, start with an empty directory; to keep this one, do not"
                     + " name the address");
         }
+    }
+
+    private String modeSetting() {
+        if (settings.mode instanceof Settings.Mode.Founders) {
+            return "founders";
+        }
+        return settings.mode instanceof Settings.Mode.Join ? "join" : "bootstrap";
     }
 
     private static boolean belongsTo(long clusterId, byte[] identity) {
@@ -200,7 +211,7 @@ final class DirectorySetup {
         try (Caller caller = world.networks().caller(settings.channelCredentials, clusterKind)) {
             Map<String, CompletableFuture<byte[]>> calls = new LinkedHashMap<>();
             for (String address : addresses) {
-                if (!address.equals(ownAddress())) {
+                if (!address.equals(settings.ownAddress())) {
                     calls.put(address, caller.call(address, kind, new byte[0], DIALECT_TIMEOUT));
                 }
             }
@@ -224,6 +235,47 @@ final class DirectorySetup {
             throw new StartException(StartException.Kind.REFUSED, name("bootstrap") + ": " + otherKind);
         }
         return replies;
+    }
+
+    /** Waits until this directory can found a cluster with the others, or has an id in theirs. */
+    private ClusterFile foundOrJoin() throws StartException, StorageException {
+        try (ClusterSearch search = new ClusterSearch(settings, world, worker, directory, stopped)) {
+            while (true) {
+                ClusterSearch.Outcome outcome = search.next();
+                ClusterFile file = outcome instanceof ClusterSearch.Outcome.Join join
+                        ? tryToJoin(join.addresses(), search)
+                        : founder((ClusterSearch.Outcome.Found) outcome);
+                if (file != null && search.decide()) {
+                    return file;
+                }
+            }
+        }
+    }
+
+    private @Nullable ClusterFile tryToJoin(List<String> addresses, ClusterSearch search) throws StartException {
+        long deadlineNanos = world.clock().nanoTime() + settings.requestTimeout.toNanos();
+        try {
+            return join(addresses, directory.promisedIncarnation(), deadlineNanos);
+        } catch (StartException e) {
+            if (e.kind() != StartException.Kind.UNREACHABLE) {
+                throw e;
+            }
+            search.waitFor("a majority of the cluster at " + addresses + " to give it a new id (" + e.getMessage()
+                    + "). Start the members that are down; if a majority has lost its data, recover the cluster");
+            return null;
+        }
+    }
+
+    private ClusterFile founder(ClusterSearch.Outcome.Found cluster) {
+        List<Member> members = cluster.members();
+        long incarnation = directory.promisedIncarnation();
+        long id = members.get(cluster.incarnations().indexOf(incarnation)).id();
+        ClusterFile file = file(Dialect.NATIVE, cluster.clusterId(), id, incarnation, members, addresses(members));
+        for (int i = 0; i < members.size(); i++) {
+            file = file.withConfirmed(
+                    members.get(i).id(), cluster.incarnations().get(i));
+        }
+        return members.size() == 1 && settings.isOnDisk() ? file.withFloor(Version.CHECKPOINTS) : file;
     }
 
     private ClusterFile newMember(long deadlineNanos) throws StartException {
@@ -275,7 +327,7 @@ final class DirectorySetup {
         if (detected == Dialect.RAFT_RS) {
             try (Caller caller = newCaller()) {
                 RaftifyTicket ticket =
-                        RaftifyTicket.request(world, worker, stopped, caller, addresses, ownAddress(), deadlineNanos);
+                        RaftifyTicket.request(world, worker, stopped, caller, addresses, settings.ownAddress(), deadlineNanos);
                 List<Member> members = ticket.members();
                 return file(detected, clusterIdOf(List.of()), ticket.id(), incarnation, members, addresses(members));
             }
@@ -293,16 +345,11 @@ final class DirectorySetup {
     }
 
     private void requireOtherAddress(List<String> addresses) throws StartException {
-        String ownAddress = ownAddress();
+        String ownAddress = settings.ownAddress();
         if (addresses.stream().allMatch(ownAddress::equals)) {
             throw contradiction(name("join") + ": " + ownAddress
                     + " is this node's own address; it must be that of a member of the cluster");
         }
-    }
-
-    /** The address that other members use for this node. */
-    private String ownAddress() {
-        return settings.advertiseAddress == null ? settings.raftAddress : settings.advertiseAddress;
     }
 
     private ClusterFile file(
@@ -336,7 +383,7 @@ final class DirectorySetup {
 
     /** Finds this node among the listed members. */
     private Member self(List<Member> members) throws StartException {
-        String ownAddress = ownAddress();
+        String ownAddress = settings.ownAddress();
         for (Member member : members) {
             if (settings.id == 0 ? member.address().equals(ownAddress) : member.id() == settings.id) {
                 return member;
@@ -408,7 +455,7 @@ final class DirectorySetup {
                 }
                 if (otherKinds.get()
                         == addresses.stream()
-                                .filter(address -> !address.equals(ownAddress()))
+                                .filter(address -> !address.equals(settings.ownAddress()))
                                 .count()) {
                     throw new StartException(StartException.Kind.REFUSED, name("join") + ": " + lastError);
                 }
@@ -441,7 +488,7 @@ final class DirectorySetup {
     }
 
     private Ticket ticket(List<String> addresses, long incarnation, long deadlineNanos) throws StartException {
-        ReserveIdTask task = new ReserveIdTask(settings.clusterName, ownAddress(), incarnation);
+        ReserveIdTask task = new ReserveIdTask(settings.clusterName, settings.ownAddress(), incarnation);
         try (Caller caller = newCaller()) {
             CompletableFuture<Ticket> ticket =
                     new RelayedRequest<>(caller, worker, world.clock(), addresses, task, deadlineNanos).begin();

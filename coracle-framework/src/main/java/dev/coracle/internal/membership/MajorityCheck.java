@@ -229,7 +229,8 @@ final class MajorityCheck {
         var unused = local.call(address, CallKind.AWAIT_APPLIED, request, Duration.ofNanos(leftNanos))
                 .whenComplete((response, error) -> {
                     // The first release and raftify refuse this call. For them, storing the barrier is enough.
-                    if (error == null || Calls.failure(error, RawNode.NONE).certainty() == Failure.Certainty.NOT_DONE) {
+                    if (error == null
+                            || Calls.leaderFailure(error, RawNode.NONE).certainty() == Failure.Certainty.NOT_DONE) {
                         applied.add(voter);
                     } else {
                         asked.remove(voter);

@@ -53,7 +53,7 @@ public final class NativeMembership implements MembershipProtocol {
 
     @Override
     public boolean needsConfirmation(ClusterFile file) {
-        return file.state() == ClusterFile.State.NEW && file.firstMembers().size() > 1;
+        return file.state() == ClusterFile.State.NEW && file.firstMembers().size() > 1 && !file.knowsAllFounders();
     }
 
     @Override

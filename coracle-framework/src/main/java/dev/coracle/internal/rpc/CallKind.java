@@ -86,5 +86,11 @@ public final class CallKind {
     /** Pins what a verification compares, and writes its beginning. Refused only if the application's code has not begun. */
     public static final int TRY_PIN = 41;
 
+    /**
+     * Returns whether the receiver is empty or a member. The request is a flag: whether an empty receiver's reply may decide
+     * that a cluster is founded.
+     */
+    public static final int PRESENCE = 60;
+
     private CallKind() {}
 }

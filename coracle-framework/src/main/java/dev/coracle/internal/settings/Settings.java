@@ -37,6 +37,13 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
 
         /** Creates a cluster whose members all start with the same list. */
         record Listed(List<Member> members) implements Mode {}
+
+        /**
+         * The founders create the cluster together, and every other empty directory joins it.
+         *
+         * @param addresses sorted, so that the order in the settings does not matter
+         */
+        record Founders(List<String> addresses) implements Mode {}
     }
 
     /** The start timeout, in request timeouts. Joining takes several requests, a snapshot, and possibly an election. */
@@ -236,6 +243,12 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
                 "must be given with " + name("tls") + ": certificates are only presented over TLS");
         require(replaces == 0 || mode instanceof Mode.Join, "replaces", replaces, "must be given with " + name("join"));
         require(!learner || mode instanceof Mode.Join, "learner", true, "must be given with " + name("join"));
+        if (mode instanceof Mode.Founders) {
+            String rule = "must not be given with " + name("founders");
+            require(id == 0, "id", id, rule + ", where the cluster assigns the ids");
+            require(dialect != Dialect.RAFT_RS, "dialect", Dialect.RAFT_RS, rule + ", which needs the native dialect");
+            HostAndPort.require(name("raftAddress"), raftAddress, 1);
+        }
         if (dialect == Dialect.RAFT_RS) {
             require(
                     maxEntryBytes <= MAX_RAFT_RS_ENTRY_BYTES,
@@ -261,9 +274,17 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
         if (mode instanceof Mode.Join join) {
             return join.addresses();
         }
+        if (mode instanceof Mode.Founders founders) {
+            return founders.addresses();
+        }
         return mode instanceof Mode.Listed listed
                 ? listed.members().stream().map(Member::address).toList()
                 : ((Mode.Create) mode).companions();
+    }
+
+    /** The address that other members use for this node, unless the system picks the port. */
+    public String ownAddress() {
+        return advertiseAddress == null ? raftAddress : advertiseAddress;
     }
 
     /** The timeout for joining. */

@@ -41,8 +41,10 @@ public final class GrpcNetworks implements World.Networks {
                 .admission(binding.admission())
                 .maxCalls(maxCalls(binding.admission().clusterKind()))
                 .listener(binding.listener())
-                .callHandler(binding.callHandler())
-                .raftServiceHandler(binding.raftServiceHandler());
+                .callHandler(binding.callHandler());
+        if (binding.raftServiceHandler() != null) {
+            config.raftServiceHandler(binding.raftServiceHandler());
+        }
         if (binding.serverCredentials() != null && binding.channelCredentials() != null) {
             config.serverCredentials(binding.serverCredentials()).channelCredentials(binding.channelCredentials());
         }

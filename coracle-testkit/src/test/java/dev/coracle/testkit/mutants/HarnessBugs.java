@@ -421,7 +421,7 @@ final class HarnessBugs {
                     "callers of another kind are admitted",
                     WHO,
                     "internal/identity/PeerAdmission.java",
-                    "Kinds.match(settings.kind, clusterKind)",
+                    "Kinds.match(ownKind, clusterKind)",
                     "Kinds.match(Kinds.NONE, clusterKind)"),
             new Mutant(
                     "an older copy of a directory is let in",

@@ -1,0 +1,309 @@
+package dev.coracle.internal.identity;
+
+import dev.coracle.Caller;
+import dev.coracle.Member;
+import dev.coracle.Network;
+import dev.coracle.StartException;
+import dev.coracle.StopReason;
+import dev.coracle.World;
+import dev.coracle.codec.Dialect;
+import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.directory.ClusterIds;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.identity.Presence.Empty;
+import dev.coracle.internal.identity.Presence.Founder;
+import dev.coracle.internal.identity.Presence.InCluster;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.Calls;
+import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.world.Waits;
+import dev.coracle.node.MemorySnapshotStore;
+import dev.coracle.node.StorageException;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds out whether an empty directory founds a cluster or joins one, where all members have the same list of founders. It asks
+ * in rounds, on the thread that starts the member. These rules hold whatever crashes, is delayed or loses its directory:
+ *
+ * <ol>
+ *   <li><b>No id is used twice.</b> A cluster is founded with the incarnations of the founders' directories. Only the directory
+ *       with that incarnation takes a founder's id; any other joins, and so gets a new id from a majority. An incarnation is
+ *       durable before it is told, so a crash costs no founder its place.
+ *   <li><b>A cluster is founded only after a moment in which all founders were empty at once.</b> The first founder alone
+ *       decides, after two rounds in which all gave the same incarnations. One round would not do: a founder may become a member
+ *       after its answer, and another lose its directory before its own.
+ *   <li><b>No earlier cluster survives that moment in a reply that is under way.</b> A directory discards the outcome of a round
+ *       during which it has answered the decisive round of the first founder.
+ * </ol>
+ *
+ * <p>If all founders lose their directories, only later members know of the cluster. They prevent a second one if they answer
+ * under the names of later pods, or call a founder during the request timeout that lies between the two rounds.
+ */
+public final class ClusterSearch implements AutoCloseable {
+    /** What the directory is to do, provided that {@link #decide} agrees. */
+    public sealed interface Outcome {
+        /**
+         * Become one of a cluster's initial members.
+         *
+         * @param incarnations in the order of {@code members}
+         */
+        record Found(long clusterId, List<Member> members, List<Long> incarnations) implements Outcome {}
+
+        /** Ask these members for an id. */
+        record Join(List<String> addresses) implements Outcome {}
+    }
+
+    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(2);
+    private static final long MIN_LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long MAX_LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
+    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+    /** The address of a StatefulSet's first pod. The groups are what precedes and what follows the ordinal. */
+    private static final Pattern FIRST_POD = Pattern.compile("([^.:]+-)0([.:].*)");
+
+    /** With three founders, this covers nine members. */
+    private static final int LATER_PODS = 6;
+
+    private final Settings<?, ?, ?> settings;
+    private final World world;
+    private final World.Worker worker;
+    private final CompletableFuture<StopReason> stopped;
+    private final List<String> laterPods;
+    private final WaitingPort port;
+    private final Network network;
+    private final Caller caller;
+
+    /** The port's promises before the latest round. */
+    private long promises;
+
+    /** The founders, if every round since {@link #emptySinceNanos} has found all of them empty; otherwise empty. */
+    private List<Founder> emptyFounders = List.of();
+
+    private long emptySinceNanos;
+    private String status = "";
+    private String loggedStatus = "";
+    private long loggedNanos;
+
+    /** Opens the port. The directory must be empty. */
+    public ClusterSearch(
+            Settings<?, ?, ?> settings,
+            World world,
+            World.Worker worker,
+            DataDirectory directory,
+            CompletableFuture<StopReason> stopped)
+            throws StartException, StorageException {
+        this.settings = settings;
+        this.world = world;
+        this.worker = worker;
+        this.stopped = stopped;
+        laterPods = laterPods(settings.seedAddresses());
+        loggedNanos = world.clock().nanoTime() - MAX_LOG_INTERVAL_NANOS;
+        while (directory.promisedIncarnation() == 0) {
+            directory.setPromisedIncarnation(world.random().nextLong());
+        }
+        port = new WaitingPort(settings, directory.promisedIncarnation(), directory.holdsFormerMember());
+        network = bind(directory.promisedIncarnation());
+        try {
+            caller = world.networks().caller(settings.channelCredentials, settings.kind);
+        } catch (RuntimeException | Error e) {
+            network.close();
+            throw e;
+        }
+    }
+
+    /** Where the next pods would listen, if the founders are named as the first pods of a StatefulSet. */
+    static List<String> laterPods(List<String> founders) {
+        Matcher first = FIRST_POD.matcher(founders.get(0));
+        if (!first.matches()) {
+            return List.of();
+        }
+        int count = founders.size();
+        List<String> pods = IntStream.range(0, count + LATER_PODS)
+                .mapToObj(ordinal -> first.group(1) + ordinal + first.group(2))
+                .toList();
+        return founders.containsAll(pods.subList(0, count)) ? pods.subList(count, pods.size()) : List.of();
+    }
+
+    /** The incarnation stands in for the id of a cluster, so that the transport refuses the calls of every real one. */
+    private Network bind(long incarnation) throws StartException {
+        try {
+            return world.networks()
+                    .bind(new World.Binding(
+                            Long.MAX_VALUE,
+                            incarnation,
+                            incarnation,
+                            Dialect.NATIVE,
+                            settings.raftAddress,
+                            new MemorySnapshotStore(),
+                            settings.maxSnapshotTransfers,
+                            settings.snapshotBytesPerSecond,
+                            new SplittableRandom(incarnation)::nextInt,
+                            port,
+                            port,
+                            port,
+                            null,
+                            settings.serverCredentials,
+                            settings.channelCredentials));
+        } catch (IOException e) {
+            throw new StartException(
+                    StartException.Kind.ADDRESS,
+                    settings.name("raftAddress") + ": " + e.getMessage()
+                            + ". It must be an address of this machine, with a port on which nothing else listens",
+                    e);
+        }
+    }
+
+    /** Asks until there is something to do. */
+    public Outcome next() throws StartException {
+        while (true) {
+            if (!status.isEmpty()) {
+                CompletableFuture<Void> pause = new CompletableFuture<>();
+                worker.schedule(() -> pause.complete(null), PAUSE_NANOS);
+                await(pause);
+            }
+            promises = port.promises();
+            boolean decisive = !emptyFounders.isEmpty()
+                    && world.clock().nanoTime() - emptySinceNanos >= settings.requestTimeout.toNanos();
+            Outcome outcome = judge(ask(decisive), decisive);
+            if (outcome != null) {
+                return outcome;
+            }
+        }
+    }
+
+    /** Returns whether the latest outcome still holds. If so, the directory is no longer reported as empty. */
+    public boolean decide() {
+        return port.decide(promises);
+    }
+
+    /** Reports what the search waits for: in the log, to callers, and in the error if it is interrupted. */
+    public void waitFor(String what) {
+        status = "it waits for " + what;
+        port.setStatus(status);
+        long sinceNanos = world.clock().nanoTime() - loggedNanos;
+        if (sinceNanos >= (status.equals(loggedStatus) ? MAX_LOG_INTERVAL_NANOS : MIN_LOG_INTERVAL_NANOS)) {
+            loggedStatus = status;
+            loggedNanos += sinceNanos;
+            LOG.info("{} has no data, and {}", settings.ownAddress(), status);
+        }
+    }
+
+    private Survey ask(boolean decisive) throws StartException {
+        Set<String> addresses = new LinkedHashSet<>(settings.seedAddresses());
+        addresses.addAll(laterPods);
+        addresses.addAll(port.suspects());
+        addresses.remove(settings.ownAddress());
+        Map<String, CompletableFuture<Presence>> calls = new LinkedHashMap<>();
+        addresses.forEach(address -> calls.put(address, presenceAt(address, decisive)));
+        await(CompletableFuture.allOf(calls.values().toArray(CompletableFuture[]::new)));
+        Map<String, Presence> answers = new LinkedHashMap<>();
+        calls.forEach((address, call) -> answers.put(address, call.join()));
+        Survey survey = new Survey(port.presence(), settings.ignoreCluster, answers);
+        updateSuspects(survey);
+        answers.put(settings.ownAddress(), port.presence());
+        return survey;
+    }
+
+    private CompletableFuture<Presence> presenceAt(String address, boolean decisive) {
+        byte[] request = new ByteWriter().bool(decisive).toByteArray();
+        return Calls.send(caller, 0, address, CallKind.PRESENCE, request, CALL_TIMEOUT)
+                .thenApply(Calls.decoding(address, Presence::decode))
+                .exceptionally(error -> Calls.isUnknownKind(CallKind.PRESENCE, Calls.text(error))
+                        ? new Presence.OlderMember()
+                        : new Presence.Unknown(Calls.text(error).replace(address + ": ", "")));
+    }
+
+    private void updateSuspects(Survey survey) {
+        survey.members().forEach((address, member) -> {
+            port.suspect(address);
+            member.peers().forEach(port::suspect);
+        });
+        survey.answers().forEach((address, answer) -> {
+            boolean stranger = answer instanceof InCluster member && !survey.isOurs(member);
+            if (stranger || answer instanceof Empty) {
+                port.clear(address, stranger);
+            }
+        });
+    }
+
+    private @Nullable Outcome judge(Survey survey, boolean decisive) {
+        List<Founder> emptyBefore = emptyFounders;
+        emptyFounders = List.of();
+        if (survey.clusters().size() > 1) {
+            waitFor("an operator, since there are several clusters: " + survey.clusters()
+                    + ". Empty the directories of the wrong one, or name it in " + settings.name("ignoreCluster"));
+            return null;
+        }
+        Founder self = new Founder(settings.ownAddress(), survey.self().incarnation());
+        for (InCluster member : survey.members().values()) {
+            if (member.founders().contains(self)) {
+                return found(member.clusterId(), member.founders());
+            }
+        }
+        List<String> members = survey.joinAddresses(laterPods);
+        if (!members.isEmpty()) {
+            return new Outcome.Join(members);
+        }
+        List<String> obstacles = survey.obstacles(port.suspects());
+        String decider = settings.seedAddresses().get(0);
+        if (!obstacles.isEmpty()) {
+            waitFor(String.join(", ", obstacles) + ". A cluster is founded only when all of "
+                    + settings.name("founders") + " answer that they are empty");
+            return null;
+        }
+        if (!decider.equals(self.address())) {
+            waitFor(decider + " to found the cluster");
+            return null;
+        }
+        emptyFounders = survey.emptyFounders();
+        if (!emptyFounders.equals(emptyBefore)) {
+            emptySinceNanos = world.clock().nanoTime();
+        } else if (decisive) {
+            return found(ClusterIds.founded(world.timeMillis(), world.random().nextLong()), emptyFounders);
+        }
+        waitFor("calls of an earlier cluster for " + settings.requestTimeout.toMillis()
+                + " ms, and then founds a new one");
+        return null;
+    }
+
+    private static Outcome found(long clusterId, List<Founder> founders) {
+        List<Member> members = new ArrayList<>();
+        founders.forEach(founder -> members.add(Member.voter(members.size() + 1L, founder.address())));
+        return new Outcome.Found(
+                clusterId, members, founders.stream().map(Founder::incarnation).toList());
+    }
+
+    private void await(CompletableFuture<?> step) throws StartException {
+        try {
+            Waits.duringStart(world.threads(), step, stopped);
+        } catch (StartException e) {
+            throw status.isEmpty() ? e : new StartException(e.kind(), e.getMessage() + "; " + status, e.getCause());
+        }
+    }
+
+    @Override
+    public void close() {
+        try (caller) {
+            network.close();
+        }
+    }
+}

@@ -1,0 +1,116 @@
+package dev.coracle.internal.identity;
+
+import dev.coracle.Member;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.rpc.CallKind;
+import java.util.ArrayList;
+import java.util.List;
+
+/** What is at an address: the reply to {@link CallKind#PRESENCE}, or the reason why there is none. */
+sealed interface Presence {
+    int EMPTY = 1;
+    int MEMBER = 2;
+
+    /** The name of the cluster and the addresses that a process was started with. */
+    record Configuration(String clusterName, List<String> addresses) {
+        void write(ByteWriter out) {
+            writeTexts(out.text(clusterName), addresses);
+        }
+
+        static Configuration read(ByteReader in) throws MalformedException {
+            return new Configuration(in.text("clusterName"), readTexts(in));
+        }
+    }
+
+    /** One of the directories that a cluster is founded with. Its id is its position in the list, counted from 1. */
+    record Founder(String address, long incarnation) {}
+
+    /**
+     * A process whose directory holds no member.
+     *
+     * @param address where the others are meant to reach it
+     * @param incarnation identifies its directory
+     * @param objection why it knows that a cluster exists; empty if it does not
+     */
+    record Empty(Configuration configuration, String address, long incarnation, String objection) implements Presence {
+        byte[] encode() {
+            ByteWriter out = new ByteWriter().int8(EMPTY);
+            configuration.write(out);
+            return out.text(address).int64(incarnation).text(objection).toByteArray();
+        }
+    }
+
+    /**
+     * A member of a cluster.
+     *
+     * @param peers the last known addresses of the members
+     * @param founders those that the cluster was founded with; empty unless this member is among them
+     */
+    record InCluster(Configuration configuration, long clusterId, List<String> peers, List<Founder> founders)
+            implements Presence {
+        static InCluster of(ClusterFile file, List<String> configuredAddresses) {
+            List<Founder> founders = new ArrayList<>();
+            if (file.knowsAllFounders()) {
+                for (Member first : file.firstMembers()) {
+                    founders.add(new Founder(first.address(), file.confirmed().getOrDefault(first.id(), 0L)));
+                }
+            }
+            return new InCluster(
+                    new Configuration(file.clusterName(), configuredAddresses),
+                    file.clusterId(),
+                    file.peers().values().stream()
+                            .filter(address -> !address.isEmpty())
+                            .toList(),
+                    founders);
+        }
+
+        byte[] encode() {
+            ByteWriter out = new ByteWriter().int8(MEMBER);
+            configuration.write(out);
+            writeTexts(out.int64(clusterId), peers);
+            out.int32(founders.size());
+            founders.forEach(founder -> out.text(founder.address()).int64(founder.incarnation()));
+            return out.toByteArray();
+        }
+    }
+
+    /** A member of a version that does not know the call. */
+    record OlderMember() implements Presence {}
+
+    /** No usable reply. */
+    record Unknown(String reason) implements Presence {}
+
+    /** Ignores trailing bytes, which later versions may add. */
+    static Presence decode(byte[] reply) throws MalformedException {
+        ByteReader in = new ByteReader(reply);
+        int type = in.int8("type");
+        ByteReader.require(type == EMPTY || type == MEMBER, "type", type + " is not known here");
+        Configuration configuration = Configuration.read(in);
+        if (type == EMPTY) {
+            return new Empty(configuration, in.text("address"), in.int64("incarnation"), in.text("objection"));
+        }
+        long clusterId = in.int64("clusterId");
+        List<String> peers = readTexts(in);
+        List<Founder> founders = new ArrayList<>();
+        for (int i = in.count("founders", Integer.BYTES + Long.BYTES); i > 0; i--) {
+            founders.add(new Founder(in.text("address"), in.int64("incarnation")));
+        }
+        return new InCluster(configuration, clusterId, peers, founders);
+    }
+
+    private static void writeTexts(ByteWriter out, List<String> texts) {
+        out.int32(texts.size());
+        texts.forEach(out::text);
+    }
+
+    private static List<String> readTexts(ByteReader in) throws MalformedException {
+        List<String> texts = new ArrayList<>();
+        for (int i = in.count("addresses", Integer.BYTES); i > 0; i--) {
+            texts.add(in.text("address"));
+        }
+        return texts;
+    }
+}

@@ -1,0 +1,152 @@
+package dev.coracle.internal.identity;
+
+import dev.coracle.internal.base.Kinds;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.tls.CertificateRoles;
+import dev.coracle.transport.grpc.Admission;
+import dev.coracle.transport.grpc.CallHandler;
+import dev.coracle.transport.grpc.Connection;
+import dev.coracle.transport.grpc.Handshake;
+import dev.coracle.transport.grpc.RefusalCode;
+import dev.coracle.transport.grpc.TransportListener;
+import dev.coracle.transport.grpc.Verdict;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Function;
+
+/**
+ * Serves the port of an empty directory during its {@link ClusterSearch}: says that the directory is empty, and notes the
+ * members that call because they expect one of their own here. Thread-safe.
+ */
+final class WaitingPort implements Admission, CallHandler, TransportListener {
+    private static final int MAX_ADDRESSES = 64;
+
+    private final Settings<?, ?, ?> settings;
+    private final long incarnation;
+    private final boolean heldMember;
+    private final Function<Connection, CertificateRoles> roles;
+
+    /**
+     * Addresses besides the founders' at which a member of this cluster may be. No cluster is founded until each has answered
+     * that there is none. This and the fields below are guarded by this.
+     */
+    private final Set<String> suspects = new LinkedHashSet<>();
+
+    /** The addresses of other clusters' members, whose calls mean nothing. */
+    private final Set<String> strangers = new HashSet<>();
+
+    /** How often this directory has given the answer that may found a cluster. */
+    private long promises;
+
+    private boolean decided;
+    private String status = "it is asking the founders";
+
+    WaitingPort(Settings<?, ?, ?> settings, long incarnation, boolean heldMember) {
+        this.settings = settings;
+        this.incarnation = incarnation;
+        this.heldMember = heldMember;
+        roles = CertificateRoles.reader(settings.serverCredentials);
+    }
+
+    synchronized Presence.Empty presence() {
+        String objection = "";
+        if (decided) {
+            objection = "it is becoming a member";
+        } else if (heldMember) {
+            objection = "its directory held a member that was removed, so it only joins";
+        } else if (!suspects.isEmpty()) {
+            objection = "it knows of a cluster with members at " + suspects;
+        }
+        return new Presence.Empty(
+                new Presence.Configuration(settings.clusterName, settings.seedAddresses()),
+                settings.ownAddress(),
+                incarnation,
+                objection);
+    }
+
+    synchronized long promises() {
+        return promises;
+    }
+
+    /** Stops answering as empty, unless there were more {@link #promises} than given. Returns whether it did. */
+    synchronized boolean decide(long expectedPromises) {
+        decided = promises == expectedPromises;
+        return decided;
+    }
+
+    /** Sets what callers are told of the wait. */
+    synchronized void setStatus(String text) {
+        status = text;
+    }
+
+    synchronized List<String> suspects() {
+        return List.copyOf(suspects);
+    }
+
+    synchronized void suspect(String address) {
+        boolean known = address.isEmpty()
+                || address.equals(settings.ownAddress())
+                || settings.seedAddresses().contains(address)
+                || strangers.contains(address);
+        if (!known && suspects.size() < MAX_ADDRESSES) {
+            suspects.add(address);
+        }
+    }
+
+    /** Records that an address has no member of this cluster. */
+    synchronized void clear(String address, boolean isStranger) {
+        if (suspects.remove(address) && isStranger && strangers.size() < MAX_ADDRESSES) {
+            strangers.add(address);
+        }
+    }
+
+    @Override
+    public synchronized void handle(long from, int kind, byte[] request, Responder responder) {
+        if (kind != CallKind.PRESENCE) {
+            // Not a refusal, which callers would take for the final word of a member.
+            responder.unknown("no member yet, " + status);
+            return;
+        }
+        try {
+            promises += new ByteReader(request).bool("decisive") ? 1 : 0;
+            responder.answer(presence().encode());
+        } catch (MalformedException e) {
+            responder.refuse(String.valueOf(e.getMessage()));
+        }
+    }
+
+    @Override
+    public void mistaken(Handshake caller) {
+        // Older versions send no cluster name.
+        if (caller.clusterId() != settings.ignoreCluster
+                && (caller.clusterName().isEmpty() || caller.clusterName().equals(settings.clusterName))
+                && Kinds.match(caller.clusterKind(), settings.kind)) {
+            suspect(caller.address());
+        }
+    }
+
+    @Override
+    public void misaddressed(Handshake caller) {
+        mistaken(caller);
+    }
+
+    @Override
+    public Verdict admitKind(String clusterKind) {
+        return PeerAdmission.admitKind(settings.kind, clusterKind);
+    }
+
+    @Override
+    public Verdict admit(Handshake handshake, Connection connection) {
+        return Verdict.refused(RefusalCode.CLUSTER, "no member listens here yet");
+    }
+
+    @Override
+    public Verdict admitCall(long from, int kind, Connection connection) {
+        return settings.certificateRoles ? roles.apply(connection).mayCall(kind) : Verdict.ACCEPTED;
+    }
+}
