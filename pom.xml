@@ -260,6 +260,35 @@
           </execution>
         </executions>
       </plugin>
+      <!-- `mvn javadoc:aggregate`: the public API as one site, in target/reports/apidocs. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-javadoc-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default-cli</id>
+            <inherited>false</inherited>
+            <configuration>
+              <doctitle>Coracle ${project.version}</doctitle>
+              <bottom>Apache License 2.0</bottom>
+              <!-- On the class path, since not all modules have a module-info. -->
+              <legacyMode>true</legacyMode>
+              <!-- Replaces the source path, on which javadoc would find a module-info all the same. -->
+              <additionalOptions>-sourcepath target</additionalOptions>
+              <skippedModules>coracle-benchmarks,coracle-cli,coracle-examples,coracle-server</skippedModules>
+              <!-- What the modules do not export. -->
+              <sourceFileExcludes>
+                <sourceFileExclude>module-info.java</sourceFileExclude>
+                <sourceFileExclude>**/internal/**</sourceFileExclude>
+                <sourceFileExclude>dev/coracle/contracts/mutants/**</sourceFileExclude>
+                <sourceFileExclude>dev/coracle/node/transport/**</sourceFileExclude>
+                <sourceFileExclude>dev/coracle/raft/*/*</sourceFileExclude>
+                <sourceFileExclude>dev/coracle/wal/*/*</sourceFileExclude>
+              </sourceFileExcludes>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <!-- What is published stands by itself: no parent, no properties, no build. 1.9.0 needs Maven 3.9. -->
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
