@@ -34,7 +34,7 @@ class LotteryTest {
      * The command "buy NAME" returns the number of tickets in the drum. "draw" removes a ticket and returns its owner.
      */
     static final class Lottery implements StateMachine<String, String> {
-        private final Collection<Ticket> drum;
+        final Collection<Ticket> drum;
 
         Lottery(Collection<Ticket> drum) {
             this.drum = drum;
@@ -140,14 +140,14 @@ class LotteryTest {
         List<String> source = Files.readAllLines(
                         root.resolve("coracle-testkit/src/test/java/dev/coracle/testkit/LotteryTest.java"))
                 .stream()
-                .map(String::strip)
+                .map(line -> line.strip().replace("static final class", "final class"))
                 .toList();
         boolean inside = false;
         int shown = 0;
         for (String line : guide) {
             if (line.startsWith("```")) {
                 inside = line.equals("```java");
-            } else if (inside && !line.isBlank() && !line.strip().startsWith("//")) {
+            } else if (inside && !line.isBlank() && !line.strip().matches("(//|import ).*")) {
                 assertThat(source).as("a line of the guide").contains(line.strip());
                 shown++;
             }

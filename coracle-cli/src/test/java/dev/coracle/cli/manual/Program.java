@@ -1,0 +1,87 @@
+package dev.coracle.cli.manual;
+
+import static org.assertj.core.api.Assertions.fail;
+
+import dev.coracle.examples.ThisProgram;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
+
+/** The processes of a page's program, which work in one folder. */
+final class Program implements AutoCloseable {
+    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(90);
+
+    private final Path folder;
+    private final String mainClass;
+    private final List<Run> runs = new ArrayList<>();
+
+    record Run(Process process, String argument, Path output) {
+        /** What the program has printed, without the lines of the log, which begin with their time. */
+        List<String> lines() throws IOException {
+            String text = Files.readString(output);
+            return text.substring(0, text.lastIndexOf('\n') + 1)
+                    .lines()
+                    .filter(line -> !line.matches("\\d\\d:\\d\\d:.*"))
+                    .toList();
+        }
+
+        void kill() {
+            process.destroyForcibly().onExit().join();
+        }
+    }
+
+    Program(Page page, String name, Path folder) throws IOException {
+        this.folder = folder;
+        mainClass = Examples.packageOf(page) + "." + name;
+        Examples.compile(List.of(page), folder);
+    }
+
+    Run start(String argument) throws IOException {
+        String classPath = folder + File.pathSeparator + System.getProperty("java.class.path");
+        List<String> command = ThisProgram.command(ThisProgram.SMALL, classPath, mainClass);
+        command.add(argument);
+        Path output = folder.resolve(runs.size() + ".out");
+        Process process = new ProcessBuilder(command)
+                .directory(folder.toFile())
+                .redirectOutput(output.toFile())
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start();
+        Run run = new Run(process, argument, output);
+        runs.add(run);
+        return run;
+    }
+
+    /** Waits for a living process whose lines satisfy {@code condition}. */
+    Run await(String what, Predicate<List<String>> condition) throws IOException {
+        long start = System.nanoTime();
+        while (System.nanoTime() - start < PATIENCE_NANOS) {
+            for (Run run : living()) {
+                if (condition.test(run.lines())) {
+                    return run;
+                }
+            }
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50));
+        }
+        StringBuilder printed = new StringBuilder();
+        for (Run run : runs) {
+            printed.append("\n--- process ").append(run.argument()).append('\n');
+            printed.append(Files.readString(run.output()));
+        }
+        return fail("no process printed\n" + what + printed);
+    }
+
+    List<Run> living() {
+        return runs.stream().filter(run -> run.process().isAlive()).toList();
+    }
+
+    @Override
+    public void close() {
+        runs.forEach(Run::kill);
+    }
+}

@@ -1,0 +1,74 @@
+package dev.coracle.cli.manual;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The README's state machine runs, and its command installs all. {@code .ci/newcomer} follows its other steps. */
+class ReadmeTest {
+    private static final String INSTALL = "mvn .* install .* -am -pl (\\S+)";
+
+    private final Page readme = Page.read("README.md");
+
+    @Test
+    void theProgramCountsAndWaits(@TempDir Path folder) throws Exception {
+        // Any port will do here, and the README's may be taken.
+        Page page = new Page(readme.name(), readme.text().replace("127.0.0.1:60061", "127.0.0.1:0"));
+        try (Program program = new Program(page, "Main", folder)) {
+            Process process = program.start("").process();
+            program.await("42 twice", lines -> Collections.frequency(lines, "42") == 2);
+            process.destroy();
+            assertThat(process.waitFor()).as("ended by the signal alone").isNotZero();
+        }
+    }
+
+    @Test
+    void theGuideHasTheSameInstallCommand() {
+        assertThat(matches(INSTALL, Page.read("docs/guide/install.md").text()))
+                .isEqualTo(matches(INSTALL, readme.text()));
+    }
+
+    @Test
+    void theInstallCommandCoversTheBom() {
+        Map<String, String> poms = new TreeMap<>();
+        Queue<String> wanted = new ArrayDeque<>();
+        String listed = matches(INSTALL, readme.text()).get(0);
+        for (String folder : matches("<module>(.*)</module>", Page.read("pom.xml").text())) {
+            String pom = Page.read(folder + "/pom.xml").text();
+            String artifact =
+                    matches("(?m)^  <artifactId>(.*)</artifactId>", pom).get(0);
+            poms.put(artifact, pom);
+            if (List.of(listed.split(",")).contains(folder)) {
+                wanted.add(artifact);
+            }
+        }
+        assertThat(wanted).hasSameSizeAs(listed.split(",")).contains("coracle-bom");
+        String dependency = "<dependency>\\s*<groupId>dev.coracle</groupId>\\s*<artifactId>(.*?)</artifactId>";
+        // Maven does not build what a BOM only manages.
+        wanted.remove("coracle-bom");
+        Set<String> installed = new TreeSet<>();
+        for (String next = wanted.poll(); next != null; next = wanted.poll()) {
+            if (installed.add(next)) {
+                wanted.addAll(matches(dependency, poms.getOrDefault(next, "")));
+            }
+        }
+        assertThat(matches(dependency, poms.getOrDefault("coracle-bom", "")))
+                .isNotEmpty()
+                .isSubsetOf(installed);
+    }
+
+    private static List<String> matches(String regex, String text) {
+        return Page.matches(Pattern.compile(regex), text);
+    }
+}
