@@ -59,9 +59,13 @@ final class Program implements AutoCloseable {
 
     /** Waits for a living process whose lines satisfy {@code condition}. */
     Run await(String what, Predicate<List<String>> condition) throws IOException {
+        return await(living(), what, condition);
+    }
+
+    Run await(List<Run> among, String what, Predicate<List<String>> condition) throws IOException {
         long start = System.nanoTime();
         while (System.nanoTime() - start < PATIENCE_NANOS) {
-            for (Run run : living()) {
+            for (Run run : among) {
                 if (condition.test(run.lines())) {
                     return run;
                 }

@@ -44,15 +44,13 @@ class TutorialsTest {
             Run leader = awaitOutput(program, page, 0);
             // The page shows a successor that has counted as a follower.
             for (Run run : program.living()) {
-                String started = "process " + run.process().pid() + " has started";
-                program.await("a sum", lines -> lines.contains(started) && last(lines).startsWith("sum"));
+                program.await(List.of(run), "a sum", lines -> lines.stream().anyMatch(line -> line.startsWith("sum")));
             }
             leader.kill();
             awaitOutput(program, page, 1);
 
             Run again = program.start(leader.argument());
-            String started = "process " + again.process().pid() + " has started";
-            program.await("the last block", lines -> lines.contains(started) && shows(lines, output(page, 2)));
+            program.await(List.of(again), output(page, 2), lines -> shows(lines, output(page, 2)));
 
             List<Long> sums = new ArrayList<>(numbers(leader, "sum"));
             for (Run run : program.living()) {
@@ -94,10 +92,6 @@ class TutorialsTest {
 
     private static String shape(String line) {
         return line.replaceAll("\\d+", "0");
-    }
-
-    private static String last(List<String> lines) {
-        return lines.get(lines.size() - 1);
     }
 
     private static List<Long> numbers(Run run, String word) throws IOException {
