@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -172,6 +173,16 @@ public final class ClusterClient implements AutoCloseable {
      */
     public CompletableFuture<List<MemberReport>> status() {
         return calls.status();
+    }
+
+    /**
+     * What the cluster runs, as the member has said that last answered {@link #members} or {@link #status}. Empty before that,
+     * and if that member's version does not tell. Asks nobody.
+     */
+    public Optional<ClusterKind> kind() {
+        return Optional.of(route.members().kind())
+                .filter(kind -> !kind.isEmpty())
+                .map(ClusterKind::new);
     }
 
     /** Compares the members' states, as {@link Raft#verify} does. Fails with an {@link IOException} if no member answers. */

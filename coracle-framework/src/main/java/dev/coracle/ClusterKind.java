@@ -23,7 +23,7 @@ public final class ClusterKind {
 
     private final String text;
 
-    private ClusterKind(String text) {
+    ClusterKind(String text) {
         this.text = text;
     }
 

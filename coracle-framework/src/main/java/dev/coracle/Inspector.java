@@ -3,6 +3,7 @@ package dev.coracle;
 import dev.coracle.codec.Dialect;
 import dev.coracle.codec.EtcdConfChangeCodec;
 import dev.coracle.internal.application.ApplicationCode;
+import dev.coracle.internal.base.Kinds;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.checkpoint.CheckpointStore;
 import dev.coracle.internal.checkpoint.Checkpoints;
@@ -31,6 +32,7 @@ import dev.coracle.wal.WalContents;
 import dev.coracle.wal.WalLocation;
 import dev.coracle.wal.WalVerdict;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -38,8 +40,11 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,7 +64,29 @@ public final class Inspector<C> {
 
     private final Codec<C> codec;
     private final EntryFormatter<? super C> formatter;
+    private final @Nullable SnapshotFormatter snapshotFormatter;
+
+    /** The inspectors for other kinds of clusters, by the kind's text. */
+    private final SortedMap<String, Inspector<?>> others;
+
     private final Disk disk = new FileDisk();
+
+    /** Sums up a state machine's snapshot. */
+    @FunctionalInterface
+    public interface SnapshotFormatter {
+        /** Returns one line about the bytes that the state machine has written. It need not read them all. */
+        String format(InputStream state) throws IOException;
+    }
+
+    /**
+     * What the newest snapshot holds.
+     *
+     * @param version of what the framework writes before the application's state; 0 for nothing
+     * @param state the application's summary, if it has one
+     */
+    private record Head(int version, @Nullable String state) {
+        static final Head NONE = new Head(0, null);
+    }
 
     /**
      * What is printed.
@@ -74,8 +101,43 @@ public final class Inspector<C> {
 
     /** Decodes commands with {@code codec}, and prints them as {@code formatter} does. */
     public Inspector(Codec<C> codec, EntryFormatter<? super C> formatter) {
+        this(codec, formatter, null, new TreeMap<>());
+    }
+
+    private Inspector(
+            Codec<C> codec,
+            EntryFormatter<? super C> formatter,
+            @Nullable SnapshotFormatter snapshotFormatter,
+            SortedMap<String, Inspector<?>> others) {
         this.codec = codec;
         this.formatter = formatter;
+        this.snapshotFormatter = snapshotFormatter;
+        this.others = others;
+    }
+
+    /** Returns an inspector whose {@link #metadata} also sums up the newest snapshot of a state on the heap. */
+    public Inspector<C> withSnapshots(SnapshotFormatter snapshots) {
+        return new Inspector<>(codec, formatter, snapshots, others);
+    }
+
+    /**
+     * Returns an inspector that leaves the directories of one kind of cluster to another inspector. In a directory that records
+     * no kind, the other one decodes what this one cannot.
+     */
+    public Inspector<C> or(ClusterKind kind, Inspector<?> other) {
+        SortedMap<String, Inspector<?>> more = new TreeMap<>(others);
+        more.put(kind.toString(), other);
+        return new Inspector<>(codec, formatter, snapshotFormatter, more);
+    }
+
+    /** The inspectors to try on a directory, in order. */
+    private List<Inspector<?>> candidates(@Nullable ClusterFile file) {
+        if (file == null) {
+            return List.of(this);
+        }
+        return file.kind().equals(Kinds.NONE)
+                ? Stream.concat(Stream.of(this), others.values().stream()).toList()
+                : List.of(others.getOrDefault(file.kind(), this));
     }
 
     /**
@@ -93,11 +155,12 @@ public final class Inspector<C> {
         return read(directory, notes, (location, contents) -> {
             @Nullable ClusterFile file = ownFile(location, notes);
             @Nullable LogFormat logFormat = file == null ? null : formatOf(file);
+            List<Inspector<?>> decoders = candidates(file);
             if (!format.json) {
                 out.print(row("index", "type", "data", "term"));
             }
             contents.entries(from, to, entry -> {
-                String data = format.raw ? hex(bytes(entry)) : text(entry, logFormat);
+                String data = format.raw ? hex(bytes(entry)) : text(entry, logFormat, decoders);
                 out.print(
                         format.json
                                 ? json(entry, data)
@@ -123,7 +186,7 @@ public final class Inspector<C> {
     public int metadata(Path directory, Format format, PrintWriter out, Consumer<String> notes) {
         return read(directory, notes, (location, contents) -> {
             @Nullable ClusterFile file = ownFile(location, notes);
-            int head = headVersion(location, contents, file, notes);
+            Head head = head(location, contents, file, notes);
             out.print(
                     format.json
                             ? metadataJson(contents, file, head, notes)
@@ -202,21 +265,37 @@ public final class Inspector<C> {
         }
     }
 
-    /** The version of what the framework writes before the application's state in the newest snapshot; 0 for nothing. */
-    private int headVersion(
-            WalLocation location, WalContents contents, @Nullable ClusterFile file, Consumer<String> notes) {
+    private Head head(WalLocation location, WalContents contents, @Nullable ClusterFile file, Consumer<String> notes) {
         SnapshotMetadata snapshot = contents.snapshot();
         if (file == null || file.dialect() != Dialect.NATIVE || snapshot.index() == 0 || !location.hasSnapshots()) {
-            return 0;
+            return Head.NONE;
         }
         FileSnapshotStore snapshots = FileSnapshotStore.forReading(disk, location.snapshots(), 0);
         try (SnapshotStore.Source source =
                 CheckpointStore.forReading(disk, snapshots).open(0, new EntryId(snapshot.term(), snapshot.index()))) {
-            return SnapshotHead.read(source.data()).version();
+            InputStream data = source.data();
+            SnapshotHead head = SnapshotHead.read(data);
+            return new Head(head.version(), head.checkpoint() ? null : summary(data, file, notes));
         } catch (StorageException | IOException e) {
             notes.accept("the newest snapshot cannot be read: " + e.getMessage());
-            return 0;
+            return Head.NONE;
         }
+    }
+
+    private @Nullable String summary(InputStream state, ClusterFile file, Consumer<String> notes) {
+        try {
+            for (Inspector<?> candidate : candidates(file)) {
+                if (candidate.snapshotFormatter != null) {
+                    return candidate.snapshotFormatter.format(state);
+                }
+            }
+        } catch (IOException | RuntimeException e) {
+            // Without a kind, the state may well be another program's.
+            if (!file.kind().equals(Kinds.NONE)) {
+                notes.accept("the state in the newest snapshot cannot be read: " + e);
+            }
+        }
+        return null;
     }
 
     private static String row(String index, String type, String data, String term) {
@@ -229,7 +308,7 @@ public final class Inspector<C> {
                 + quoted(data) + "}\n";
     }
 
-    private String text(Entry entry, @Nullable LogFormat logFormat) {
+    private static String text(Entry entry, @Nullable LogFormat logFormat, List<Inspector<?>> decoders) {
         byte[] data = bytes(entry);
         if (entry.type() != EntryType.NORMAL) {
             try {
@@ -242,24 +321,33 @@ public final class Inspector<C> {
             return "";
         }
         if (logFormat == null) {
-            return command(data);
+            return command(data, decoders);
         }
         try {
             Envelope envelope = logFormat.decode(data);
             if (envelope instanceof Envelope.InSession command) {
-                return command + ": " + command(command.payload());
+                return command + ": " + command(command.payload(), decoders);
             }
-            return envelope instanceof Envelope.Command command ? command(command.payload()) : envelope.toString();
+            return envelope instanceof Envelope.Command command
+                    ? command(command.payload(), decoders)
+                    : envelope.toString();
         } catch (MalformedException e) {
             return undecoded(data);
         }
     }
 
-    private String command(byte[] data) {
+    private static String command(byte[] data, List<Inspector<?>> decoders) {
+        return decoders.stream()
+                .flatMap(decoder -> decoder.decoded(data).stream())
+                .findFirst()
+                .orElseGet(() -> undecoded(data));
+    }
+
+    private Optional<String> decoded(byte[] data) {
         try {
-            return ApplicationCode.call(bytes -> formatter.format(codec.decode(bytes)), data);
+            return Optional.ofNullable(ApplicationCode.call(bytes -> formatter.format(codec.decode(bytes)), data));
         } catch (ApplicationCode.FailedException e) {
-            return undecoded(data);
+            return Optional.empty();
         }
     }
 
@@ -279,11 +367,14 @@ public final class Inspector<C> {
     }
 
     private static String metadataText(
-            WalContents contents, @Nullable ClusterFile file, int head, Format format, Consumer<String> notes)
+            WalContents contents, @Nullable ClusterFile file, Head head, Format format, Consumer<String> notes)
             throws StorageException, IOException {
         StringBuilder text = new StringBuilder();
         if (file != null) {
             line(text, "Node", name(file));
+            if (!file.kind().equals(Kinds.NONE)) {
+                line(text, "Runs", Kinds.describe(file.kind()));
+            }
             if (!file.floor().isNone()) {
                 line(text, "Requires", file.floor().toString());
             }
@@ -303,15 +394,18 @@ public final class Inspector<C> {
                         ? "none"
                         : "index " + snapshot.index() + ", term " + snapshot.term() + ", "
                                 + members(snapshot.confState(), file, format));
-        if (head != 0) {
+        if (head.version != 0) {
             line(
                     text,
                     "Its version",
-                    switch (head) {
-                        case 1 -> "1, which versions without sessions can read, too";
-                        case 2 -> "2, no way back before sessions";
-                        default -> head + ", a checkpoint of a state machine on disk";
+                    switch (head.version) {
+                        case 1 -> "1, a state on the heap, without client sessions";
+                        case 2 -> "2, a state on the heap, with client sessions";
+                        default -> head.version + ", a checkpoint of a state machine on disk";
                     });
+        }
+        if (head.state != null) {
+            line(text, "Its state", oneLine(head.state));
         }
         line(text, "First index", Long.toString(contents.firstIndex()));
         line(text, "Last index", contents.lastIndex() + ", term " + Long.toUnsignedString(contents.lastTerm()));
@@ -351,7 +445,7 @@ public final class Inspector<C> {
     }
 
     private static String metadataJson(
-            WalContents contents, @Nullable ClusterFile file, int head, Consumer<String> notes)
+            WalContents contents, @Nullable ClusterFile file, Head head, Consumer<String> notes)
             throws StorageException, IOException {
         HardState state = contents.hardState();
         SnapshotMetadata snapshot = contents.snapshot();
@@ -359,14 +453,16 @@ public final class Inspector<C> {
                 ? ""
                 : "\"node_id\":" + Long.toUnsignedString(file.id()) + ",\"cluster\":" + quoted(file.clusterName())
                         + ",";
+        String kind = file == null || file.kind().equals(Kinds.NONE) ? "" : ",\"kind\":" + quoted(file.kind());
         return "{" + node + "\"hard_state\":{\"term\":" + Long.toUnsignedString(state.term()) + ",\"vote\":"
                 + Long.toUnsignedString(state.vote()) + ",\"commit\":" + state.commit() + "},\"conf_state\":"
                 + StatusJson.configuration(membersOf(contents, file, notes)) + ",\"snapshot\":{\"index\":"
                 + snapshot.index() + ",\"term\":" + Long.toUnsignedString(snapshot.term())
-                + (head == 0 ? "" : ",\"version\":" + head) + ",\"conf_state\":"
+                + (head.version == 0 ? "" : ",\"version\":" + head.version)
+                + (head.state == null ? "" : ",\"state\":" + quoted(head.state)) + ",\"conf_state\":"
                 + StatusJson.configuration(snapshot.confState()) + "},\"first_index\":" + contents.firstIndex()
                 + ",\"last_index\":" + contents.lastIndex() + ",\"last_term\":"
-                + Long.toUnsignedString(contents.lastTerm()) + "}\n";
+                + Long.toUnsignedString(contents.lastTerm()) + kind + "}\n";
     }
 
     /** As JSON has it. */

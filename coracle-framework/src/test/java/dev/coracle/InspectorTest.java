@@ -96,13 +96,13 @@ class InspectorTest {
             raft.snapshot().join();
         });
         assertThat(metadata(root.resolve("v"), Inspector.Format.TABLE))
-                .contains("Its version | 1, which versions without sessions can read, too\n");
+                .contains("Its version | 1, a state on the heap, without client sessions\n");
         whileItRuns("v", false, raft -> {
             raft.propose("two").join();
             raft.snapshot().join();
         });
         assertThat(metadata(root.resolve("v"), Inspector.Format.TABLE))
-                .contains("Its version | 2, no way back before sessions\n");
+                .contains("Its version | 2, a state on the heap, with client sessions\n");
         assertThat(metadata(root.resolve("v"), JSON)).contains(",\"version\":2,");
     }
 

@@ -1,5 +1,6 @@
 package dev.coracle.cli;
 
+import dev.coracle.ClusterKind;
 import dev.coracle.benchmarks.BenchCommand;
 import dev.coracle.cli.torture.TortureCommand;
 import dev.coracle.commands.ClusterCommand;
@@ -10,6 +11,7 @@ import dev.coracle.examples.demo.Demo;
 import dev.coracle.examples.raftexample.Raftexample;
 import dev.coracle.server.MemstoreCommand;
 import dev.coracle.server.StoreCommand;
+import dev.coracle.store.StoreInspector;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.Charset;
@@ -31,7 +33,9 @@ public final class Main {
         COMMANDS.put("memstore", () -> new MemstoreCommand(Logging::setLevels));
         COMMANDS.put("store", () -> new StoreCommand(Logging::setLevels));
         COMMANDS.put("cluster", ClusterCommand::new);
-        COMMANDS.put("describe", () -> new DescribeCommand(MemstoreCommand.inspector()));
+        COMMANDS.put(
+                "describe",
+                () -> new DescribeCommand(MemstoreCommand.inspector().or(ClusterKind.STORE, StoreInspector.create())));
         COMMANDS.put("wal", WalCommand::new);
         COMMANDS.put("raftexample", Raftexample::new);
         COMMANDS.put("bench", BenchCommand::new);

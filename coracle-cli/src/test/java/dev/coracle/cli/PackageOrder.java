@@ -110,7 +110,7 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
     static PackageOrder ofStore(String root) {
         return new PackageOrder(
                 root + ".store",
-                List.of("Store$Builder"),
+                List.of("StoreInspector", "Store$Builder"),
                 List.of("model", "wire", "client", "member", "lock", "facade"),
                 List.of(root + ".testkit", root + ".etcd"));
     }

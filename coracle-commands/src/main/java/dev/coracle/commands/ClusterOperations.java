@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.coracle.ClusterClient;
+import dev.coracle.ClusterKind;
 import dev.coracle.Member;
 import dev.coracle.MemberChanges;
 import dev.coracle.MemberReport;
@@ -15,6 +16,7 @@ import java.time.ZoneId;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -272,7 +274,7 @@ final class ClusterOperations {
     static final class Add extends Operation {
         @Override
         int run(ClusterClient client, PrintWriter out) {
-            printJoin(RunningCluster.await(client.members()), "", "", out);
+            printJoin(client, RunningCluster.await(client.members()), null, out);
             return 0;
         }
     }
@@ -297,23 +299,34 @@ final class ClusterOperations {
                 throw new CommandFailedException(ClusterTable.name(id) + " at " + lost.address()
                         + " answers: add the new member first, then remove this one");
             }
-            String name = Long.toUnsignedString(id);
             List<Member> others = reports.stream()
                     .map(MemberReport::member)
                     .filter(member -> member.id() != id)
                     .toList();
-            printJoin(others, ".replaces(" + name + ")", " --replaces " + name, out);
+            printJoin(client, others, Long.toUnsignedString(id), out);
             return 0;
         }
     }
 
-    private static void printJoin(List<Member> members, String builder, String options, PrintWriter out) {
+    /** @param replaces the id of the member that is lost, if one is */
+    private static void printJoin(
+            ClusterClient client, List<Member> members, @Nullable String replaces, PrintWriter out) {
         List<String> addresses = members.stream().map(Member::address).toList();
-        out.println("Start the new member with an empty directory. An application joins with");
+        Optional<Boolean> store = client.kind().map(ClusterKind.STORE::equals);
+        out.println("Start the new member with an empty directory. In Java it joins with");
         out.printf(
                 "    .join(%s)%s%n",
-                addresses.stream().map(address -> '"' + address + '"').collect(Collectors.joining(", ")), builder);
-        out.println("and a memstore with");
-        out.printf("    --peer-addr %s%s%n", addresses.get(0), options);
+                addresses.stream().map(address -> '"' + address + '"').collect(Collectors.joining(", ")),
+                replaces == null ? "" : ".replaces(" + replaces + ")");
+        String prefix = store.orElse(false) ? "coracle.store" : "coracle";
+        out.println("under Spring Boot with");
+        out.printf("    %s.join=%s%n", prefix, String.join(",", addresses));
+        if (replaces != null) {
+            out.printf("    %s.replaces=%s%n", prefix, replaces);
+        }
+        out.printf(
+                "and as coracle %s with%n",
+                store.map(is -> is ? "store" : "memstore").orElse("store or memstore"));
+        out.printf("    --peer-addr %s%s%n", addresses.get(0), replaces == null ? "" : " --replaces " + replaces);
     }
 }

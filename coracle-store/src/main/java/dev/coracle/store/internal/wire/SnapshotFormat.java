@@ -99,7 +99,47 @@ public final class SnapshotFormat {
         bytes.writeTo(out);
     }
 
-    public static State read(InputStream source) throws IOException {
+    /** Sums up a snapshot in one line, without holding more than one key at a time. */
+    public static String summarize(InputStream source) throws IOException {
+        DataInputStream in = open(source);
+        try {
+            in.skipNBytes(Long.BYTES);
+            StoreLimits limits = new StoreLimits(in.readLong(), in.readLong());
+            readAdvertisements(in);
+            int leases = in.readInt();
+            for (int i = 0; i < leases; i++) {
+                readLease(in);
+            }
+            long oldest = in.readLong();
+            in.skipNBytes(1);
+            int keys = in.readInt();
+            for (int i = keys; i > 0; i--) {
+                readEntry(in);
+            }
+            // The events of the oldest revision are part of its keys already.
+            readGrowth(in);
+            int later = in.readInt();
+            for (int i = 0; i < later; i++) {
+                keys += readGrowth(in);
+            }
+            return "revision " + (oldest + later) + ", keys " + keys + ", leases " + leases + ", limit "
+                    + limits.liveBytes() + " bytes";
+        } catch (IllegalArgumentException e) {
+            throw damaged(e);
+        }
+    }
+
+    /** Reads the events of a revision, and returns how many more keys they create than delete. */
+    private static int readGrowth(DataInputStream in) throws IOException {
+        int growth = 0;
+        for (int i = in.readInt(); i > 0; i--) {
+            long version = readEntry(in).version();
+            growth += version == 0 ? -1 : version == 1 ? 1 : 0;
+        }
+        return growth;
+    }
+
+    private static DataInputStream open(InputStream source) throws IOException {
         DataInputStream in = new DataInputStream(new BufferedInputStream(source, BUFFER_BYTES));
         if (in.readInt() != MAGIC) {
             throw new IOException("this is no snapshot of a store; does the directory belong to another application?");
@@ -109,22 +149,39 @@ public final class SnapshotFormat {
             throw new IOException(
                     "the store's snapshot has version " + version + ", which is not known here; update this member");
         }
+        return in;
+    }
+
+    public static State read(InputStream source) throws IOException {
+        DataInputStream in = open(source);
         try {
             long clusterId = in.readLong();
             StoreLimits limits = new StoreLimits(in.readLong(), in.readLong());
-            Map<Long, String> advertisements = new TreeMap<>();
-            for (int i = in.readInt(); i > 0; i--) {
-                advertisements.put(in.readLong(), readBytes(in).toStringUtf8());
-            }
+            Map<Long, String> advertisements = readAdvertisements(in);
             List<LeaseState> leases = new ArrayList<>();
             for (int i = in.readInt(); i > 0; i--) {
-                leases.add(
-                        new LeaseState(in.readLong(), in.readLong(), in.readLong(), in.readLong(), in.readBoolean()));
+                leases.add(readLease(in));
             }
             return State.of(clusterId, readHistory(in), leases, limits, advertisements);
         } catch (IllegalArgumentException e) {
-            throw new IOException("the store's snapshot is damaged: " + e.getMessage(), e);
+            throw damaged(e);
         }
+    }
+
+    private static IOException damaged(IllegalArgumentException cause) {
+        return new IOException("the store's snapshot is damaged: " + cause.getMessage(), cause);
+    }
+
+    private static Map<Long, String> readAdvertisements(DataInputStream in) throws IOException {
+        Map<Long, String> advertisements = new TreeMap<>();
+        for (int i = in.readInt(); i > 0; i--) {
+            advertisements.put(in.readLong(), readBytes(in).toStringUtf8());
+        }
+        return advertisements;
+    }
+
+    private static LeaseState readLease(DataInputStream in) throws IOException {
+        return new LeaseState(in.readLong(), in.readLong(), in.readLong(), in.readLong(), in.readBoolean());
     }
 
     private static History readHistory(DataInputStream in) throws IOException {
