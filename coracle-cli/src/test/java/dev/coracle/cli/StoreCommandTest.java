@@ -60,6 +60,10 @@ class StoreCommandTest {
         assertThat(refusal(2, "--advertise-client-urls=http://host:1")).contains("without --listen-client-urls");
         assertThat(refusal(2, "--client-cacert=ca.pem")).contains("https");
         assertThat(refusal(2, "--max-state-bytes=-1")).contains("must not be negative");
+        assertThat(refusal(2, "--max-state-bytes=256MiB", "--join=nowhere")).startsWith("--join: \"nowhere\" must be");
+        Path other = Files.writeString(folder.resolve("b.toml"), "memstore.priority = 1");
+        assertThat(refusal(1, "--config=" + other))
+                .contains("[memstore] is for the command memstore; this command reads [store]");
         Path file = Files.writeString(folder.resolve("a.toml"), "store.listen_client_urls = ['nowhere']");
         assertThat(refusal(2, "--config=" + file)).contains("store.listen_client_urls");
     }

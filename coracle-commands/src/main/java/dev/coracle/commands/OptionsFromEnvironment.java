@@ -139,7 +139,9 @@ public class OptionsFromEnvironment implements IParameterPreprocessor {
         }
 
         private static List<String> longNames(OptionSpec option) {
-            return Stream.of(option.names()).filter(name -> name.startsWith("--")).toList();
+            return Stream.of(option.names())
+                    .filter(name -> name.startsWith("--"))
+                    .toList();
         }
 
         /** Adds the options that earlier sources have left open, and returns their places by their names. */

@@ -162,7 +162,8 @@ class RaftAutoConfigurationTest {
         assertThat(failure("coracle.raft-address=7000", "coracle.in-memory=true"))
                 .isEqualTo("the Raft member does not start: coracle.raft-address: 7000 must be host:port");
         assertThat(failure("coracle.raft-address=127.0.0.1:0"))
-                .endsWith(": coracle.data-directory: null must be given, unless coracle.in-memory is");
+                .endsWith(": coracle.data-directory: is missing; set it, or set coracle.in-memory"
+                        + " for a member that keeps nothing");
         assertThat(failure("coracle.max-entry-bytes=9MB"))
                 .endsWith(": coracle.max-entry-bytes: 9437184 must be from 1 to 8388608");
         assertThat(failure("coracle.application-version=-1")).contains("coracle.application-version: -1");

@@ -653,8 +653,8 @@ public final class WalLogStore implements LogStore {
             long bytes = RecordWriter.maxRecordBytes(entry);
             if (bytes > options.maxBatchBytes()) {
                 throw new IllegalArgumentException("entry " + entry.index() + " has "
-                        + (bytes - RecordWriter.ENTRY_OVERHEAD_BYTES) + " bytes and must not exceed the "
-                        + maxEntryBytes() + " that maxBatchBytes " + options.maxBatchBytes() + " leaves");
+                        + (bytes - RecordWriter.ENTRY_OVERHEAD_BYTES) + " bytes; the limit is "
+                        + maxEntryBytes() + " (from maxBatchBytes = " + options.maxBatchBytes() + ")");
             }
             total += bytes;
             previousIndex = entry.index();

@@ -153,8 +153,7 @@ final class WalLogStoreTest {
         try (WalLogStore store = log.open()) {
             assertThatThrownBy(() -> store.append(GROUP, state(1, 1, 0), List.of(entry(1, 1, 5), entry(1, 2, 40_000))))
                     .isInstanceOf(IllegalArgumentException.class)
-                    .hasMessage(
-                            "entry 2 has 40000 bytes and must not exceed the 32672 that maxBatchBytes 32768 leaves");
+                    .hasMessage("entry 2 has 40000 bytes; the limit is 32672 (from maxBatchBytes = 32768)");
             store.append(GROUP, state(1, 1, 0), List.of(entry(1, 1, 6)));
         }
 

@@ -14,11 +14,12 @@ import dev.coracle.internal.rpc.Identity;
 import dev.coracle.node.Clock;
 import dev.coracle.transport.grpc.CallException;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,7 +42,10 @@ public final class IdentityCheck {
     private final ClusterFile file;
     private final List<Member> others;
     private final int needed;
-    private final Set<Long> agreed = new HashSet<>();
+
+    /** Changed on the worker, and read by any thread. */
+    private final Set<Long> agreed = ConcurrentHashMap.newKeySet();
+
     private final CompletableFuture<Done> confirmed = new CompletableFuture<>();
     private final CompletableFuture<Done> firstRound = new CompletableFuture<>();
     private int pendingCalls;
@@ -76,14 +80,30 @@ public final class IdentityCheck {
         return firstRound;
     }
 
+    /** Tells whom the node waits for. Any thread may call it. */
+    public String progress() {
+        if (confirmed.isDone()) {
+            return "the member is still starting";
+        }
+        int all = others.size() + 1;
+        return "a new cluster needs " + (needed == others.size() ? "all " : (needed + 1) + " of its ") + all
+                + " first members to start; waiting for "
+                + remaining().stream()
+                        .map(member -> Ids.nameOf(member.id()) + " at " + member.address())
+                        .collect(Collectors.joining(", "));
+    }
+
+    private List<Member> remaining() {
+        return others.stream().filter(member -> !agreed.contains(member.id())).toList();
+    }
+
     private void round() {
         if (agreed.size() >= needed) {
             finish(null);
             return;
         }
         byte[] request = new Identity(file.clusterId(), file.id(), file.incarnation()).encode();
-        List<Member> remaining =
-                others.stream().filter(member -> !agreed.contains(member.id())).toList();
+        List<Member> remaining = remaining();
         pendingCalls = remaining.size();
         for (Member member : remaining) {
             var unused = caller.call(member.address(), CallKind.CONFIRM_IDENTITY, request, CALL_TIMEOUT)
@@ -116,12 +136,7 @@ public final class IdentityCheck {
         long now = clock.nanoTime();
         if (now - lastLogNanos >= LOG_INTERVAL_NANOS) {
             lastLogNanos = now;
-            LOG.info(
-                    "{} is still waiting: {} of the {} other first members must confirm that its id is new, {} have",
-                    Ids.nameOf(file.id()),
-                    needed,
-                    others.size(),
-                    agreed.size());
+            LOG.info("{}: {}", Ids.nameOf(file.id()), progress());
         }
     }
 

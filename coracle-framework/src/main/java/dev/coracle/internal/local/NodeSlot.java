@@ -6,6 +6,7 @@ import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.RawNode;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Holds a member's {@link RaftNode}, which may start long after the member begins to serve calls. Thread-safe. */
@@ -14,6 +15,9 @@ public final class NodeSlot {
     private final Lifecycle lifecycle;
 
     private volatile @Nullable RaftNode node;
+
+    /** Tells why the node has not started yet. */
+    private volatile Supplier<String> delay = () -> "the member is still starting";
 
     /** The commit index at the time the log was opened. */
     private volatile long recoveredCommit;
@@ -25,6 +29,10 @@ public final class NodeSlot {
 
     public long id() {
         return id;
+    }
+
+    public void delayedBy(Supplier<String> reason) {
+        delay = reason;
     }
 
     public void set(RaftNode started) {
@@ -46,9 +54,7 @@ public final class NodeSlot {
         StopReason reason = lifecycle.stopReason();
         return reason != null
                 ? Replies.failure(Failure.Kind.STOPPED, "the node has stopped: " + reason.text())
-                : Replies.failure(
-                        Failure.Kind.NO_LEADER,
-                        "the node waits for the other first members to confirm that its id is new");
+                : Replies.failure(Failure.Kind.NO_LEADER, delay.get());
     }
 
     /** The cause of the stop, if the member has failed. */

@@ -115,6 +115,7 @@ final class MemberStart {
     /** Starts an initial member once a majority of the others confirm its id. Waits for the first round only. */
     private void runConfirmed(ClusterFile file) throws StartException, StorageException {
         IdentityCheck check = IdentityCheck.begin(caller, worker, timing.clock(), file);
+        node.delayedBy(check::progress);
         CompletableFuture<Done> running = check.confirmed().thenApply(confirmed -> {
             try {
                 run();
@@ -130,7 +131,7 @@ final class MemberStart {
             await(running);
             awaitRestored();
         } else {
-            LOG.info("{} waits for the other first members to confirm that its id is new", Ids.nameOf(file.id()));
+            LOG.info("{}: {}", Ids.nameOf(file.id()), check.progress());
             var unused = running.whenComplete((done, failure) -> {
                 if (failure != null) {
                     Throwable cause = failure.getCause() == null ? failure : failure.getCause();

@@ -54,7 +54,7 @@ final class SealedType extends ValueType.Reference {
         }
         Object value = permitted.type().read(in);
         if (value == null) {
-            throw new IllegalArgumentException(name + ": a value with a type name must not be null");
+            throw new IllegalArgumentException("corrupt encoding: the type " + name + " is followed by null");
         }
         return value;
     }

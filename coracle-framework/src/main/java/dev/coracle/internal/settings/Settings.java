@@ -225,11 +225,10 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
             require(!inMemory, "inMemory", true, rule + name("dataDirectory"));
             require(dialect != Dialect.RAFT_RS, "dialect", Dialect.RAFT_RS, rule + "the native dialect");
         }
-        require(
-                inMemory || dataDirectory != null,
-                "dataDirectory",
-                "null",
-                "must be given, unless " + name("inMemory") + " is");
+        if (!inMemory && dataDirectory == null) {
+            throw new IllegalArgumentException(name("dataDirectory") + ": is missing; set it, or set "
+                    + name("inMemory") + " for a member that keeps nothing");
+        }
         if (inMemory) {
             String rule = "must not be given with " + name("inMemory") + ", which keeps nothing";
             require(dataDirectory == null, "dataDirectory", String.valueOf(dataDirectory), rule);

@@ -7,6 +7,7 @@ import dev.coracle.Codec;
 import dev.coracle.contracts.Mutations;
 import java.math.BigDecimal;
 import java.math.BigInteger;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -307,6 +308,10 @@ class RecordCodecTest {
                 "Ship.count: 4294967296 must be from -2147483648 to 2147483647: update this node");
         refuses(FIRST, SECOND.encode(new Second.Receive("nut")), "Command: there is no type Receive: update this node");
         refuses(FIRST, SECOND.encode(Second.Mode.CLOSED), "Mode: there is no constant CLOSED: update this node");
+        byte[] ship = FIRST.encode(new First.Ship("nut", 7));
+        byte[] nullShip = Arrays.copyOf(ship, new String(ship, StandardCharsets.ISO_8859_1).indexOf("Ship") + 5);
+        nullShip[nullShip.length - 1] = 0;
+        refuses(FIRST, nullShip, "corrupt encoding: the type Ship is followed by null");
         refuses(FIRST, new byte[] {0}, "Command: its format is not known here: update this node");
     }
 

@@ -182,7 +182,7 @@ public final class GrpcTransport implements Transport {
 
     @Override
     public void send(long group, Message message) {
-        Check.that(group == config.group, "group %d is not the one that is carried, %d", group, config.group);
+        Check.that(group == config.group, "this transport carries group %d, not group %d", config.group, group);
         long peer = message.to();
         PeerLink link = links.get(peer);
         if (link == null || inbox.isClosed()) {

@@ -309,6 +309,13 @@ class GrpcPeerTest {
     }
 
     @Test
+    void aMessageOfAnotherGroupIsNotSent() throws Exception {
+        GrpcTransport transport = open(config(1), new RecordingInbound());
+        assertThatThrownBy(() -> transport.send(2, heartbeat(1, 2, 0)))
+                .hasMessageContaining("this transport carries group 0, not group 2");
+    }
+
+    @Test
     void aBatchOfAnotherGroupEndsTheStream() throws Exception {
         assertStreamEnds(
                 Payload.of(BATCHES, new Batch(4, List.of(heartbeat(2, 1, 0)), List.of())),

@@ -106,7 +106,7 @@ public final class HttpTransport implements Transport {
 
     @Override
     public void send(long group, Message message) {
-        Check.that(group == config.group, "group %d is not the one that is carried, %d", group, config.group);
+        Check.that(group == config.group, "this transport carries group %d, not group %d", config.group, group);
         long peer = message.to();
         Link link = peers.link(peer);
         if (message instanceof Message.InstallSnapshot snapshot) {

@@ -22,15 +22,19 @@ public final class FirstMembers {
         if (!LIST.matcher(listOrFile).matches() || new File(listOrFile).exists()) {
             return ClusterFile.read(Path.of(listOrFile));
         }
-        return Stream.of(listOrFile.split(",")).map(item -> member(option, item.strip())).toList();
+        return Stream.of(listOrFile.split(","))
+                .map(item -> member(option, item.strip()))
+                .toList();
     }
 
     private static Member member(String option, String item) {
         Matcher member = MEMBER.matcher(item);
         if (!member.matches()) {
-            throw new IllegalArgumentException(
-                    option + ": \"" + item + "\" must be ID=HOST:PORT with an id from 1, as in 1=a:7000,2=b:7000,3=c:7000");
+            throw new IllegalArgumentException(option + ": \"" + item
+                    + "\" must be ID=HOST:PORT with an id from 1, as in 1=a:7000,2=b:7000,3=c:7000");
         }
-        return Member.voter(Long.parseLong(member.group(1)), Addresses.parse(option, member.group(2)).toString());
+        return Member.voter(
+                Long.parseLong(member.group(1)),
+                Addresses.parse(option, member.group(2)).toString());
     }
 }

@@ -50,7 +50,7 @@ public record RaftifyConfig(
     private static final int MOST_TICKS = 10_000;
 
     private static final List<String> TABLES = List.of("raft_config", "raft", "cluster", "storage", "node");
-    
+
     static final List<String> SETTINGS = List.of(
             "tick_interval",
             "election_tick",
@@ -104,8 +104,11 @@ public record RaftifyConfig(
             }
             return options.contains(key)
                     ? "is an option; put it below [" + command + "]"
-                    : Spelling.advice(key, keys, "options belong below [" + command + "], and the top of the file takes "
-                            + "tick_interval, election_tick, heartbeat_tick, snapshot_interval and cluster_id");
+                    : Spelling.advice(
+                            key,
+                            keys,
+                            "options belong below [" + command + "], and the top of the file takes "
+                                    + "tick_interval, election_tick, heartbeat_tick, snapshot_interval and cluster_id");
         });
     }
 

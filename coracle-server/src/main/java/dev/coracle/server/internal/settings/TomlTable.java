@@ -30,7 +30,8 @@ final class TomlTable {
     private final String name;
     private final JsonNode node;
 
-    private TomlTable(Path file, String source, String name, JsonNode node, List<String> keys, UnaryOperator<String> advice)
+    private TomlTable(
+            Path file, String source, String name, JsonNode node, List<String> keys, UnaryOperator<String> advice)
             throws ConfigException {
         this.file = file;
         this.source = source;
@@ -115,7 +116,12 @@ final class TomlTable {
             }
             for (int i = 0; i < array.size(); i++) {
                 tables.add(new TomlTable(
-                        file, source, path(key) + "[" + i + "]", array.get(i), keys, unknown -> Spelling.advice(unknown, keys)));
+                        file,
+                        source,
+                        path(key) + "[" + i + "]",
+                        array.get(i),
+                        keys,
+                        unknown -> Spelling.advice(unknown, keys)));
             }
         }
         return tables;

@@ -39,7 +39,8 @@ public final class UnusedVariables {
                 String first = firstVariable(named);
                 if (value.isEmpty()) {
                     warnings.add(name + ": is empty, and counts as not set");
-                } else if (!first.equals(name) && !environment.getOrDefault(first, "").isEmpty()) {
+                } else if (!first.equals(name)
+                        && !environment.getOrDefault(first, "").isEmpty()) {
                     warnings.add(name + ": has no effect, since " + first + " is set");
                 }
             } else if (name.startsWith(PREFIX) && !FOREIGN.matcher(name).matches()) {

@@ -151,7 +151,8 @@ class SettingsFileTest {
 
     @Test
     void anArgumentOverridesTheFile() throws IOException {
-        assertThat(error("memstore.peer_addr = ''", ADDRESS, "--join=a:1", "--join=b:1")).isEmpty();
+        assertThat(error("memstore.peer_addr = ''", ADDRESS, "--join=a:1", "--join=b:1"))
+                .isEmpty();
         assertThat(error("memstore = { peer_addr = '', companions = ['b:1'] }", ADDRESS, "--peer-addr=a:1"))
                 .isEmpty();
     }
@@ -177,8 +178,7 @@ class SettingsFileTest {
     }
 
     @ParameterizedTest
-    @ValueSource(
-            strings = {"PEER_ADR", "DATA_DRI", "PEER_ADDRESS", "DATADIR", "CA_CERT", "CONFIG_FILE"})
+    @ValueSource(strings = {"PEER_ADR", "DATA_DRI", "PEER_ADDRESS", "DATADIR", "CA_CERT", "CONFIG_FILE"})
     void aMisspelledVariableIsRefused(String name) {
         assertThatThrownBy(() -> UnusedVariables.check(Map.of("CORACLE_" + name, "a"), command.parseArgs(ADDRESS)))
                 .hasMessageStartingWith("CORACLE_" + name + ": unknown variable, did you mean");
@@ -186,7 +186,15 @@ class SettingsFileTest {
 
     @ParameterizedTest
     @ValueSource(
-            strings = {"REPLICAS", "CLUSTER_SIZE", "CLUSTER_MODE", "CLUSTER_NAMESPACE", "CONFIGMAP", "KEYSPACE", "HOME", "MEMBER"
+            strings = {
+                "REPLICAS",
+                "CLUSTER_SIZE",
+                "CLUSTER_MODE",
+                "CLUSTER_NAMESPACE",
+                "CONFIGMAP",
+                "KEYSPACE",
+                "HOME",
+                "MEMBER"
             })
     void aScriptsOwnVariableIsNoMisspelling(String name) {
         assertThat(UnusedVariables.check(Map.of("CORACLE_" + name, "3"), command.parseArgs(ADDRESS)))

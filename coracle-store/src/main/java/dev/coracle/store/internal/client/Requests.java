@@ -1,5 +1,6 @@
 package dev.coracle.store.internal.client;
 
+import dev.coracle.Raft;
 import dev.coracle.RaftException;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.internal.model.Reply;
@@ -164,17 +165,34 @@ public final class Requests {
         if (!expired && !Failures.isStarting(failure)) {
             outcome.completeExceptionally(Failures.orFull(raft));
         } else if (deadlineNanos - scheduler.nanoTime() <= PAUSE_NANOS) {
-            outcome.completeExceptionally(Failures.retryable(
-                    expired ? raft.kind() : RaftException.Kind.NO_LEADER,
-                    expired
-                            ? String.valueOf(raft.getMessage())
-                            : "the store has not started in time, or its heaps hold no more writes at once;"
-                                    + " does a majority of its members run?"));
+            if (expired) {
+                outcome.completeExceptionally(Failures.retryable(raft.kind(), String.valueOf(raft.getMessage())));
+            } else {
+                failAsNotStarted(outcome);
+            }
         } else {
             scheduler.schedule(
                     () -> tryOnce(sender, deadlineNanos, outcome),
                     expired ? 0 : PAUSE_NANOS,
                     Scheduler.failing(outcome));
         }
+    }
+
+    /** A member that waits for the other first members has no term yet, and refuses its status with their names. */
+    private void failAsNotStarted(CompletableFuture<Reply> outcome) {
+        CompletableFuture<?> status = cluster.member()
+                .filter(member -> member.term() == 0)
+                .<CompletableFuture<?>>map(Raft::statusAsync)
+                .orElseGet(() -> CompletableFuture.completedFuture(true));
+        scheduler.whenAnswered(
+                status,
+                Duration.ofNanos(PAUSE_NANOS),
+                (unused, failure) -> outcome.completeExceptionally(Failures.retryable(
+                        RaftException.Kind.NO_LEADER,
+                        failure != null && RaftException.of(failure).kind() == RaftException.Kind.NO_LEADER
+                                ? String.valueOf(RaftException.of(failure).getMessage())
+                                : "the store has not started in time, or its heaps hold no more writes at once;"
+                                        + " does a majority of its members run?")),
+                Scheduler.failing(outcome));
     }
 }

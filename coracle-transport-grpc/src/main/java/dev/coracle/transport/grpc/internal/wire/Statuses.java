@@ -73,6 +73,13 @@ public final class Statuses {
         String text =
                 description == null ? status.getCode().toString() : description.split("\n", 2)[0];
         String reason = reason(cause);
+        if (reason.startsWith("First received frame was not SETTINGS")) {
+            // Netty quotes the first five bytes in hexadecimal; these are "HTTP/".
+            return (reason.contains("485454502f")
+                            ? "it answers in HTTP/1, as a web port does"
+                            : "it speaks another protocol")
+                    + "; give the member's Raft address";
+        }
         if (!reason.isEmpty()) {
             text = text.equals("io exception") ? reason : text + " (" + reason + ")";
         }
