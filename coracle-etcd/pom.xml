@@ -8,12 +8,14 @@
   </parent>
   <artifactId>coracle-etcd</artifactId>
   <name>Coracle store over etcd's API</name>
-  <description>Serves etcd's v3 gRPC API from a member of a store.</description>
+  <description>Serves etcd's v3 API, by gRPC and as JSON, from a member of a store.</description>
   <properties>
     <coracle.test.forks>${coracle.test.forks.waiting}</coracle.test.forks>
   </properties>
   <dependencies>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-store</artifactId></dependency>
+    <!-- gRPC brings it too, but not for the compiler. Only what Gson 2.8 has is used. -->
+    <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId><version>2.14.0</version></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-contracts</artifactId><scope>test</scope></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>test</scope></dependency>

@@ -1,9 +1,11 @@
-/** Serves etcd's v3 gRPC API from a member of a store. */
+/** Serves etcd's v3 API from a member of a store. */
 module dev.coracle.etcd {
     requires transitive dev.coracle.store;
+    requires com.google.gson;
     requires io.grpc.netty;
     requires io.netty.buffer;
     requires io.netty.codec;
+    requires io.netty.codec.http;
     requires io.netty.codec.http2;
     requires io.netty.common;
     requires io.netty.handler;

@@ -5,11 +5,15 @@ import dev.coracle.TlsFiles;
 import dev.coracle.etcd.internal.call.Backend;
 import dev.coracle.etcd.internal.call.Limits;
 import dev.coracle.etcd.internal.call.Methods;
+import dev.coracle.etcd.internal.http.Gateway;
+import dev.coracle.etcd.internal.http.Probes;
 import dev.coracle.etcd.internal.port.ClientPorts;
 import dev.coracle.etcd.internal.port.ClientUrls;
 import dev.coracle.etcd.internal.service.Advertiser;
+import dev.coracle.etcd.internal.service.AuthService;
 import dev.coracle.etcd.internal.service.ClusterService;
 import dev.coracle.etcd.internal.service.ElectionService;
+import dev.coracle.etcd.internal.service.HealthService;
 import dev.coracle.etcd.internal.service.KvService;
 import dev.coracle.etcd.internal.service.LeaseService;
 import dev.coracle.etcd.internal.service.LockService;
@@ -19,6 +23,7 @@ import dev.coracle.store.Store;
 import dev.coracle.transport.grpc.internal.support.CallerThreads;
 import io.grpc.InsecureServerCredentials;
 import io.grpc.ServerCredentials;
+import io.grpc.TlsServerCredentials;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
@@ -26,10 +31,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.ExecutorService;
+import java.util.function.Supplier;
+import javax.net.ssl.KeyManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves etcd's v3 gRPC API from a member of a store, so that {@code etcdctl} and clients in any language share its keys and
+ * Serves etcd's v3 API from a member of a store, so that {@code etcdctl} and clients in any language share its keys and
  * locks.
  *
  * <pre>{@code
@@ -41,6 +48,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>It serves KV, Watch, Lease, Lock, Election, MemberList and Status. Other calls are answered with {@code UNIMPLEMENTED} and
  * the alternative. There are no users or roles: whoever can connect may read and change all keys.
+ *
+ * <p>Each URL serves gRPC with its health service, etcd's JSON gateway below {@code /v3}, and {@code /version}, {@code /health},
+ * {@code /livez}, {@code /readyz} and {@code /metrics}.
  */
 public final class EtcdServer implements AutoCloseable {
     private static final int READER_THREADS = 2;
@@ -50,6 +60,8 @@ public final class EtcdServer implements AutoCloseable {
         private final List<URI> listenUrls;
         private List<URI> advertisedUrls = List.of();
         private @Nullable ServerCredentials tls;
+        private @Nullable Supplier<String> metrics;
+        private boolean allowsMoveLeader;
         private Limits limits = Limits.defaults();
         private Duration tick = Duration.ofSeconds(1);
         private Runnable beforeStep = () -> {};
@@ -74,9 +86,35 @@ public final class EtcdServer implements AutoCloseable {
             return tls(files.server());
         }
 
-        /** Encrypts the {@code https} URLs with other credentials, for example ones that ask clients for no certificate. */
+        /**
+         * Encrypts the {@code https} URLs, and asks clients for no certificate. Whoever reaches them may read and change all keys.
+         */
+        public Builder tlsWithoutClientCertificates(TlsFiles files) {
+            TlsServerCredentials mutual = (TlsServerCredentials) files.server();
+            return tls(TlsServerCredentials.newBuilder()
+                    .keyManager(mutual.getKeyManagers().toArray(KeyManager[]::new))
+                    .build());
+        }
+
+        /** Encrypts the {@code https} URLs with other credentials. */
         public Builder tls(ServerCredentials credentials) {
             tls = Objects.requireNonNull(credentials, "credentials");
+            return this;
+        }
+
+        /**
+         * What {@code /metrics} shows. By default only {@code etcd_server_has_leader} and {@code etcd_server_is_leader}.
+         *
+         * @param scrape returns Prometheus's text format, as Micrometer's {@code PrometheusMeterRegistry::scrape} does
+         */
+        public Builder metrics(Supplier<String> scrape) {
+            metrics = Objects.requireNonNull(scrape, "scrape");
+            return this;
+        }
+
+        /** Whether {@code MoveLeader} is served, with which every client can choose the leader. By default it is not. */
+        public Builder allowMoveLeader(boolean allowed) {
+            allowsMoveLeader = allowed;
             return this;
         }
 
@@ -157,12 +195,13 @@ public final class EtcdServer implements AutoCloseable {
     private void open(Builder settings) throws IOException {
         Raft<?, ?, ?> raft = backend.raft();
         Advertiser advertiser = new Advertiser(backend);
-        addServices(settings.limits, advertiser);
+        addServices(settings, advertiser);
+        Gateway gateway = new Gateway(methods, new Probes(backend, settings.metrics), settings.limits, settings.tick);
         for (URI url : settings.listenUrls) {
             ServerCredentials credentials = ClientUrls.isEncrypted(url)
                     ? Objects.requireNonNull(settings.tls)
                     : InsecureServerCredentials.create();
-            urls.add(ClientUrls.withPort(url, ports.listen(url, credentials, methods)));
+            urls.add(ClientUrls.withPort(url, ports.listen(url, credentials, methods, gateway)));
         }
         advertiser.advertise(
                 settings.advertisedUrls.isEmpty()
@@ -181,13 +220,20 @@ public final class EtcdServer implements AutoCloseable {
                                 .start());
     }
 
-    private void addServices(Limits limits, Advertiser advertiser) {
+    private void addServices(Builder settings, Advertiser advertiser) {
+        Limits limits = settings.limits;
         methods.stream("etcdserverpb.Watch/Watch", call -> new WatchStream(backend, call, limits.responseBytes()));
         new KvService(backend, limits.responseBytes()).addTo(methods);
         new LeaseService(backend).addTo(methods);
         new LockService(backend).addTo(methods);
         new ElectionService(backend).addTo(methods);
-        new ClusterService(backend, advertiser).addTo(methods);
+        AuthService.addTo(methods, backend);
+        HealthService.addTo(methods);
+        ClusterService cluster = new ClusterService(backend, advertiser);
+        cluster.addTo(methods);
+        if (settings.allowsMoveLeader) {
+            cluster.addMoveLeaderTo(methods);
+        }
     }
 
     /**

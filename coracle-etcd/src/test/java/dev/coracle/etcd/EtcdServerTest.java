@@ -3,18 +3,26 @@ package dev.coracle.etcd;
 import static dev.coracle.etcd.RawClient.RANGE;
 import static dev.coracle.etcd.RawClient.WATCH;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.TlsFiles;
 import dev.coracle.store.Op;
 import dev.coracle.store.Store;
 import dev.coracle.store.StoreLimits;
+import io.grpc.TlsChannelCredentials;
 import java.io.IOException;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Semaphore;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -157,6 +165,18 @@ class EtcdServerTest extends Served {
             assertThat(plain.call(RawClient.TXN, 2, Fields.of(1, Fields.of(1, "k", 7, true)))
                             .flag(2))
                     .isTrue();
+            assertLivesButIsNotReady(near);
+        }
+    }
+
+    private static void assertLivesButIsNotReady(EtcdServer leaderless) throws IOException {
+        try (RawHttp http = new RawHttp(leaderless)) {
+            assertThat(http.get("/health")).hasToString("503 {\"health\":\"false\",\"reason\":\"RAFT NO LEADER\"}");
+            assertThat(http.get("/health?serializable=true").status()).isEqualTo(200);
+            assertThat(http.get("/livez").status()).isEqualTo(200);
+            assertThat(http.get("/readyz").toString()).startsWith("503").contains("[-]linearizable_read failed");
+            assertThat(http.post("/v3/kv/range", "{'key':'YQ=='}", "Grpc-Metadata-Hasleader: true").toString())
+                    .startsWith("503 {\"code\":14,\"message\":\"etcdserver: no leader\"");
         }
     }
 
@@ -174,6 +194,68 @@ class EtcdServerTest extends Served {
             assertThat(trusted.failure(RANGE, 1, "k")).startsWith("OK");
             assertThat(List.of(stranger, anonymous, unencrypted))
                     .allMatch(refused -> refused.failure(RANGE, 1, "k").startsWith("UNAVAILABLE"));
+            assertThat(range(secure, files(friend, own))).containsExactly("HTTP_1_1 200", "HTTP_2 200");
+            assertThatIOException().isThrownBy(() -> range(secure, files(own, own)));
+            assertThatIOException().isThrownBy(() -> range(secure, files(null, own)));
+        }
+        try (EtcdServer open = EtcdServer.builder("https://127.0.0.1:0")
+                        .tlsWithoutClientCertificates(files(own, friend))
+                        .start(store);
+                RawClient anonymous = new RawClient(open, files(null, own).channel())) {
+            assertThat(anonymous.failure(RANGE, 1, "k")).startsWith("OK");
+            assertThat(range(open, files(null, own))).containsExactly("HTTP_1_1 200", "HTTP_2 200");
+        }
+    }
+
+    /** Reads a key as JSON in both versions of HTTP, and returns the version and the status of each answer. */
+    private static List<String> range(EtcdServer server, TlsFiles files) throws Exception {
+        TlsChannelCredentials credentials = (TlsChannelCredentials) files.channel();
+        SSLContext tls = SSLContext.getInstance("TLS");
+        tls.init(
+                credentials.getKeyManagers().toArray(KeyManager[]::new),
+                credentials.getTrustManagers().toArray(TrustManager[]::new),
+                null);
+        HttpClient http = HttpClient.newBuilder().sslContext(tls).build();
+        List<String> answers = new ArrayList<>();
+        for (HttpClient.Version version : List.of(HttpClient.Version.HTTP_1_1, HttpClient.Version.HTTP_2)) {
+            HttpResponse<String> response = http.send(
+                    HttpRequest.newBuilder(server.urls().get(0).resolve("/v3/kv/range"))
+                            .version(version)
+                            .POST(HttpRequest.BodyPublishers.ofString("{\"key\":\"aw==\"}"))
+                            .build(),
+                    HttpResponse.BodyHandlers.ofString());
+            assertThat(response.body()).startsWith("{\"header\":");
+            answers.add(response.version() + " " + response.statusCode());
+        }
+        return answers;
+    }
+
+    @Test
+    void theHealthServiceKnowsOnlyTheEmptyName() {
+        String health = "grpc.health.v1.Health/";
+        assertThat(client.call(health + "Check").number(1)).isEqualTo(1);
+        assertThat(client.failure(health + "Check", 1, "other")).isEqualTo("NOT_FOUND: unknown service");
+        assertThat(client.begin(health + "Watch", 1, "other").next().number(1)).isEqualTo(3);
+        RawClient.Exchange watch = client.begin(health + "Watch");
+        assertThat(watch.next().number(1)).isEqualTo(1);
+        server.close();
+        assertThat(watch.end()).startsWith("UNAVAILABLE");
+    }
+
+    @Test
+    void theLeaderIsMovedOnlyIfThatIsAllowed() throws Exception {
+        String move = MAINTENANCE + "MoveLeader";
+        assertThat(client.failure(move, 1, 1)).startsWith("UNIMPLEMENTED");
+        try (Store first = Members.found();
+                Store second = Members.join(first);
+                EtcdServer allowing = EtcdServer.builder(Members.ANY_PORT).allowMoveLeader(true).start(first);
+                RawClient mover = new RawClient(allowing)) {
+            long target = second.member().orElseThrow().id();
+            assertThat(mover.failure(move, 1, 99)).isEqualTo("FAILED_PRECONDITION: etcdserver: bad leader transferee");
+            // The second member is a learner at first.
+            Members.until(() -> mover.failure(move, 1, target).startsWith("OK"));
+            assertThat(mover.call(RawClient.STATUS).number(4)).isEqualTo(target);
+            assertThat(mover.failure(move, 1, target)).isEqualTo("FAILED_PRECONDITION: etcdserver: not leader");
         }
     }
 

@@ -30,7 +30,7 @@ public final class Call implements Executor {
     private static final int LONG_PATIENCE_TICKS = 10;
 
     private final ServerCall<byte[], Response> grpc;
-    private final Inbound.Intake intake;
+    private final Intake intake;
     private final EventExecutor loop;
     private final Runnable beforeStep;
     private final ResponseRoom.Claim room;
@@ -60,7 +60,7 @@ public final class Call implements Executor {
      * @param onRoom runs on the event loop when a response that had to wait may be sent
      * @param beforeStep lets tests make any step fail
      */
-    Call(ServerCall<byte[], Response> grpc, Inbound.Intake intake, Runnable onRoom, Runnable beforeStep) {
+    Call(ServerCall<byte[], Response> grpc, Intake intake, Runnable onRoom, Runnable beforeStep) {
         this.grpc = grpc;
         this.intake = intake;
         this.beforeStep = beforeStep;
@@ -155,7 +155,8 @@ public final class Call implements Executor {
         return isOpen();
     }
 
-    private boolean maybeWrite(Response response, boolean mayWait) {
+    private boolean maybeWrite(Response message, boolean mayWait) {
+        Response response = intake.encode(message);
         if (response.size() > SMALL_BYTES) {
             sending = room.maybeReserve(response.size(), mayWait);
             if (!sending) {
@@ -280,7 +281,7 @@ public final class Call implements Executor {
         return ended;
     }
 
-    Inbound.Intake intake() {
+    Intake intake() {
         return intake;
     }
 

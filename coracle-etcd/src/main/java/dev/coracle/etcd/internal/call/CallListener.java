@@ -14,7 +14,7 @@ abstract class CallListener extends ServerCall.Listener<byte[]> {
      */
     record Admitted(
             ServerCall<byte[], Response> grpc,
-            Inbound.Intake intake,
+            Intake intake,
             Runnable beforeStep,
             Consumer<CallListener> onReleased) {}
 

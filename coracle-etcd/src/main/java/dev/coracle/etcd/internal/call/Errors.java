@@ -21,9 +21,12 @@ public final class Errors {
     public static final Status NOT_ELECTED = Status.UNKNOWN.withDescription("election: not leader");
     public static final Status NOBODY_ELECTED = Status.UNKNOWN.withDescription("election: no leader");
     public static final Status NO_LEADER_KEY = Status.UNKNOWN.withDescription("\"leader\" field must be provided");
+    public static final Status TOO_LARGE = etcd(Status.INVALID_ARGUMENT, "request is too large");
+    public static final Status AUTH_NOT_ENABLED = etcd(Status.FAILED_PRECONDITION, "authentication is not enabled");
+    public static final Status NOT_LEADER = etcd(Status.FAILED_PRECONDITION, "not leader");
+    public static final Status BAD_TRANSFEREE = etcd(Status.FAILED_PRECONDITION, "bad leader transferee");
 
     private static final Status TIMED_OUT = etcd(Status.UNAVAILABLE, "request timed out");
-    private static final Status TOO_LARGE = etcd(Status.INVALID_ARGUMENT, "request is too large");
     private static final Status NO_SPACE = etcd(Status.RESOURCE_EXHAUSTED, "mvcc: database space exceeded");
 
     private static final Logger LOG = LoggerFactory.getLogger(Errors.class);

@@ -11,11 +11,9 @@ import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Stream;
-import io.netty.util.concurrent.EventExecutor;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Counts the requests of one connection before gRPC sees them. gRPC reopens the connection's window as soon as data arrives, so
@@ -63,7 +61,7 @@ final class Inbound extends Http2FrameListenerDecorator {
             boolean last)
             throws Http2Exception {
         Http2Stream stream = handler.connection().stream(id);
-        Intake intake = stream.getProperty(key);
+        StreamIntake intake = stream.getProperty(key);
         if (intake != null) {
             // Requests have no trailers, and gRPC would take them for a second call.
             intake.reset(Http2Error.PROTOCOL_ERROR);
@@ -73,7 +71,7 @@ final class Inbound extends Http2FrameListenerDecorator {
             var unused = handler.resetStream(context, id, Http2Error.REFUSED_STREAM.code(), context.newPromise());
             return;
         }
-        intake = new Intake(context, stream);
+        intake = new StreamIntake(context, stream);
         stream.setProperty(key, intake);
         OPENING.set(intake);
         try {
@@ -86,7 +84,7 @@ final class Inbound extends Http2FrameListenerDecorator {
     @Override
     public int onDataRead(ChannelHandlerContext context, int id, ByteBuf data, int padding, boolean last)
             throws Http2Exception {
-        Intake intake = handler.connection().stream(id).getProperty(key);
+        StreamIntake intake = handler.connection().stream(id).getProperty(key);
         if (intake == null || (!data.isReadable() && !last) || !intake.maybeAdd(data.readableBytes())) {
             return padding;
         }
@@ -102,15 +100,15 @@ final class Inbound extends Http2FrameListenerDecorator {
     @Override
     public void onWindowUpdateRead(ChannelHandlerContext context, int id, int increment) throws Http2Exception {
         Http2Stream stream = handler.connection().stream(id);
-        Intake intake = stream == null ? null : stream.getProperty(key);
+        StreamIntake intake = stream == null ? null : stream.getProperty(key);
         if (intake != null) {
             intake.untouchedWindow += increment;
         }
         super.onWindowUpdateRead(context, id, increment);
     }
 
-    /** The requests of one call, from their arrival until it asks for the next one or is done. */
-    final class Intake {
+    /** The requests of one call of gRPC. */
+    private final class StreamIntake extends Intake {
         private final ChannelHandlerContext context;
         private final Http2Stream stream;
 
@@ -118,54 +116,31 @@ final class Inbound extends Http2FrameListenerDecorator {
         private final Deque<Integer> frames = new ArrayDeque<>(2);
 
         private long frameBytes;
-        private int requestBytes;
-        private boolean unary;
-        private boolean done;
 
         /** What the window for responses would be if nothing had been sent since {@link #hasSentMore}. */
         private long untouchedWindow;
 
-        /** Both are null if the call was refused at once. */
-        private @Nullable Call call;
-
-        private Budget.@Nullable Claim claim;
-
-        private Intake(ChannelHandlerContext context, Http2Stream stream) {
+        private StreamIntake(ChannelHandlerContext context, Http2Stream stream) {
+            super(context.executor(), connection);
             this.context = context;
             this.stream = stream;
         }
 
-        EventExecutor loop() {
-            return context.executor();
-        }
-
-        Connection connection() {
-            return connection;
-        }
-
-        /** Whether any bytes of responses have gone to the socket since the last call of this method. */
-        boolean hasSentMore() {
+        @Override
+        protected boolean hasSentMore() {
             long before = untouchedWindow;
             untouchedWindow = handler.encoder().flowController().windowSize(stream);
             return untouchedWindow != before;
         }
 
-        /** Lets data in for a call. Without this, it is dropped. */
+        @Override
         void open(Call admitted, boolean isUnary) {
-            claim = (isUnary ? connection.callRequests : connection.streamRequests)
-                    .newClaim(() -> admitted.execute(() -> refuse(admitted)));
+            super.open(admitted, isUnary);
             admittedCalls++;
-            call = admitted;
-            unary = isUnary;
-        }
-
-        /** Whether the call is about to be refused. */
-        boolean isEvicted() {
-            return claim != null && claim.isEvicted();
         }
 
         private boolean maybeAdd(int bytes) {
-            if (done || call == null || !call.isOpen() || isEvicted()) {
+            if (!takesData()) {
                 return false;
             }
             frames.addLast(bytes);
@@ -173,53 +148,32 @@ final class Inbound extends Http2FrameListenerDecorator {
             return recount();
         }
 
-        /** Notes that gRPC has delivered a request, and returns whether it may be served. */
+        @Override
         boolean maybeServe(int bytes) {
             int unreadBytes = handler.decoder().flowController().unconsumedBytes(stream);
             while (!frames.isEmpty() && frameBytes - frames.getFirst() >= unreadBytes) {
                 frameBytes -= frames.removeFirst();
             }
-            // A request counts as it is after decompression.
-            requestBytes = bytes;
-            done = unary;
-            // A refusal promises that a request has had no effect.
-            return recount() && (!unary || Objects.requireNonNull(claim).maybePin());
+            return super.maybeServe(bytes);
         }
 
-        void onServed() {
-            requestBytes = 0;
-            recount();
-        }
-
-        /** Gives all memory back, after the call has ended. */
+        @Override
         void release() {
-            if (call != null) {
+            if (wasOpened()) {
                 frames.clear();
                 frameBytes = 0;
-                onServed();
+                super.release();
                 admittedCalls--;
             }
         }
 
-        private boolean recount() {
-            Budget.Claim own = Objects.requireNonNull(claim);
-            own.resize(requestBytes + frameBytes + (long) frames.size() * FRAME_OVERHEAD_BYTES);
-            return !own.isEvicted();
+        @Override
+        protected long unreadBytes() {
+            return frameBytes + (long) frames.size() * FRAME_OVERHEAD_BYTES;
         }
 
-        private void refuse(Call refused) {
-            refused.close(Errors.TOO_MANY_REQUESTS);
-            // This runs after gRPC's flush. A status waits behind responses that are not taken, and the requests with
-            // it.
-            refused.execute(() -> {
-                if (!refused.hasEnded()) {
-                    reset(Http2Error.ENHANCE_YOUR_CALM);
-                }
-            });
-        }
-
-        /** Ends the stream at once, and drops what is queued for it. */
-        void reset(Http2Error error) {
+        @Override
+        protected void reset(Http2Error error) {
             try {
                 // gRPC frees a call when it hears of a reset, whether or not the socket takes ours.
                 listener.onRstStreamRead(context, stream.id(), Http2Error.CANCEL.code());

@@ -28,6 +28,21 @@ public final class Methods extends HandlerRegistry {
         CompletableFuture<Response> answer(T request, Call call);
     }
 
+    /** What serves the calls of one method. */
+    public static final class Method {
+        private final boolean unary;
+        private final ListenerFactory factory;
+
+        private Method(boolean unary, ListenerFactory factory) {
+            this.unary = unary;
+            this.factory = factory;
+        }
+
+        public boolean isUnary() {
+            return unary;
+        }
+    }
+
     /**
      * gRPC queues 32 KiB of responses for a call before it is no longer ready, and tiny ones take ten times their size. Only so
      * many streams get that much. All other calls get {@link #SHORT_QUEUE_BYTES}.
@@ -39,7 +54,8 @@ public final class Methods extends HandlerRegistry {
     private static final Metadata.Key<String> HAS_LEADER =
             Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
 
-    private final Map<String, ServerMethodDefinition<byte[], Response>> methods = new HashMap<>();
+    private final Map<String, Method> methods = new HashMap<>();
+    private final Map<String, ServerMethodDefinition<byte[], Response>> definitions = new HashMap<>();
     private final Connection.Capacity capacity;
     private final BooleanSupplier knowsLeader;
     private final Runnable beforeStep;
@@ -57,26 +73,44 @@ public final class Methods extends HandlerRegistry {
         capacity = new Connection.Capacity(limits);
     }
 
-    /** Counts the requests of a connection. It must be called before the connection's first frame is read. */
-    public void admit(Http2ConnectionHandler connection) {
-        connection.decoder().frameListener(new Inbound(connection, new Connection(capacity)));
+    /** The shares of a new connection in the server's limits. */
+    public Connection connection() {
+        return new Connection(capacity);
+    }
+
+    /** Counts the requests of a connection of gRPC. It must be called before the connection's first frame is read. */
+    public Connection admit(Http2ConnectionHandler handler) {
+        Connection connection = connection();
+        handler.decoder().frameListener(new Inbound(handler, connection));
+        return connection;
+    }
+
+    /** A method without a name, which gRPC does not serve. */
+    public static <T> Method unary(Parser<T> parser, Unary<T> method) {
+        return new Method(true, (admitted, needsLeader) -> new UnaryListener<>(admitted, parser, method));
     }
 
     public <T> void unary(String name, Parser<T> parser, Unary<T> method) {
-        add(name, MethodType.UNARY, (admitted, needsLeader) -> new UnaryListener<>(admitted, parser, method));
+        add(name, unary(parser, method));
     }
 
     public void stream(String name, Function<Call, StreamHandler> method) {
         add(
                 name,
-                MethodType.BIDI_STREAMING,
-                (admitted, needsLeader) ->
-                        new StreamListener(admitted, method, () -> needsLeader && !knowsLeader.getAsBoolean()));
+                new Method(
+                        false,
+                        (admitted, needsLeader) ->
+                                new StreamListener(admitted, method, () -> needsLeader && !knowsLeader.getAsBoolean())));
+    }
+
+    /** The method of a full name, or null if it is not served. */
+    public @Nullable Method find(String name) {
+        return methods.get(name);
     }
 
     @Override
     public ServerMethodDefinition<?, ?> lookupMethod(String name, @Nullable String authority) {
-        ServerMethodDefinition<byte[], Response> served = methods.get(name);
+        ServerMethodDefinition<byte[], Response> served = definitions.get(name);
         return served != null
                 ? served
                 : ServerMethodDefinition.create(
@@ -105,24 +139,29 @@ public final class Methods extends HandlerRegistry {
         CallListener create(CallListener.Admitted admitted, boolean needsLeader);
     }
 
-    private void add(String name, MethodType type, ListenerFactory factory) {
-        methods.put(
+    private void add(String name, Method method) {
+        methods.put(name, method);
+        definitions.put(
                 name,
                 ServerMethodDefinition.create(
-                        ResponseMarshaller.method(name, type),
-                        (grpc, headers) -> begin(grpc, headers, type == MethodType.UNARY, factory)));
+                        ResponseMarshaller.method(name, method.unary ? MethodType.UNARY : MethodType.BIDI_STREAMING),
+                        (grpc, headers) ->
+                                begin(method, grpc, Inbound.opening(), "true".equals(headers.get(HAS_LEADER)))));
     }
 
-    /** If this throws, gRPC ends the call. */
-    private ServerCall.Listener<byte[]> begin(
-            ServerCall<byte[], Response> grpc, Metadata headers, boolean unary, ListenerFactory factory) {
-        boolean needsLeader = "true".equals(headers.get(HAS_LEADER));
+    /**
+     * Admits or refuses a call. If this throws, the caller ends the call.
+     *
+     * @param needsLeader whether the client would rather fail than wait for a leader
+     */
+    public ServerCall.Listener<byte[]> begin(
+            Method method, ServerCall<byte[], Response> grpc, Intake intake, boolean needsLeader) {
+        boolean unary = method.unary;
         if (needsLeader && !knowsLeader.getAsBoolean()) {
             return refuse(grpc, Errors.NO_LEADER);
         }
-        Inbound.Intake intake = Inbound.opening();
         Places.Share places = unary ? intake.connection().calls : intake.connection().streams;
-        CallListener listener = factory.create(
+        CallListener listener = method.factory.create(
                 new CallListener.Admitted(grpc, intake, beforeStep, released -> {
                     places.release(1);
                     listeners.remove(released);

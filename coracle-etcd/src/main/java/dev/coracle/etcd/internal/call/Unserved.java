@@ -22,7 +22,7 @@ public final class Unserved {
             case "etcdserverpb.Cluster/MemberPromote" -> "use 'coracle cluster promote'";
             case "etcdserverpb.Cluster/MemberUpdate" -> "see 'coracle cluster replace'";
             case "etcdserverpb.Maintenance/Snapshot" -> "use 'coracle cluster backup'";
-            case "etcdserverpb.Maintenance/MoveLeader" -> "use 'coracle cluster transfer'";
+            case "etcdserverpb.Maintenance/MoveLeader" -> "use 'coracle cluster transfer', or start the members with --allow-move-leader";
             case "etcdserverpb.Maintenance/Hash", "etcdserverpb.Maintenance/HashKV" -> "use 'coracle cluster verify'";
             case "etcdserverpb.Maintenance/Downgrade" -> "restart the members one by one with the other version";
             case "etcdserverpb.Maintenance/Alarm" ->

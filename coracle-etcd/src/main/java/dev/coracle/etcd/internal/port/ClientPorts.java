@@ -2,6 +2,7 @@ package dev.coracle.etcd.internal.port;
 
 import dev.coracle.etcd.internal.call.Limits;
 import dev.coracle.etcd.internal.call.Methods;
+import dev.coracle.etcd.internal.http.Gateway;
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.node.transport.Waiting;
 import dev.coracle.transport.grpc.RevocableTrust;
@@ -17,12 +18,11 @@ import io.grpc.TlsServerCredentials;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.EventLoopGroup;
+import io.netty.channel.group.ChannelGroup;
+import io.netty.channel.group.ChannelGroupFuture;
+import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
-import io.netty.handler.codec.http2.Http2ConnectionHandler;
-import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -43,7 +43,6 @@ public final class ClientPorts {
 
     private static final int MAX_EVENT_LOOPS = 8;
     private static final int WINDOW_BYTES = 1 << 20;
-    private static final long HANDSHAKE_SECONDS = 10;
     private static final long CLOSE_MILLIS = 1_000;
 
     /**
@@ -61,6 +60,7 @@ public final class ClientPorts {
     private final Limits limits;
     private final EventLoopGroup loops;
     private final Semaphore connections;
+    private final ChannelGroup http1;
     private final LoggedHosts loggedHosts = new LoggedHosts();
     private final List<Server> servers = new ArrayList<>();
 
@@ -70,6 +70,7 @@ public final class ClientPorts {
         connections = new Semaphore(limits.connections());
         int threads = Math.min(MAX_EVENT_LOOPS, Runtime.getRuntime().availableProcessors() / 2);
         loops = NetworkThreads.newEventLoops("coracle-etcd", Math.max(1, threads));
+        http1 = new DefaultChannelGroup(loops.next());
     }
 
     /** Runs a short task now and then periodically, until the ports close, whatever it throws. */
@@ -90,14 +91,14 @@ public final class ClientPorts {
     }
 
     /** Listens at a URL, and returns the port. */
-    public int listen(URI url, ServerCredentials credentials, Methods methods) throws IOException {
+    public int listen(URI url, ServerCredentials credentials, Methods methods, Gateway gateway) throws IOException {
         HostPort named = ClientUrls.address(url);
         InetSocketAddress address = new InetSocketAddress(named.host(), named.port());
         if (address.isUnresolved()) {
             throw new IOException(url + ": unknown host");
         }
         Server server = NettyServerBuilder.forAddress(address, credentials)
-                .channelFactory(() -> new Acceptor(credentials, methods))
+                .channelFactory(() -> new Acceptor(credentials, new Protocols(gateway, http1)))
                 .bossEventLoopGroup(loops)
                 .workerEventLoopGroup(loops)
                 .directExecutor()
@@ -106,7 +107,7 @@ public final class ClientPorts {
                 // Twice the limits, so that a client is refused rather than left to queue its calls.
                 .maxConcurrentCallsPerConnection(2 * (limits.calls() + limits.streams()))
                 .flowControlWindow(WINDOW_BYTES)
-                .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
+                .handshakeTimeout(Protocols.HANDSHAKE_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
                 .permitKeepAliveTime(PERMITTED_PING_MILLIS, TimeUnit.MILLISECONDS)
                 .permitKeepAliveWithoutCalls(true)
@@ -123,7 +124,12 @@ public final class ClientPorts {
     /** Closes the ports, has the open calls ended, and gives clients a moment to hear of it. */
     public void close(Runnable endCalls) {
         servers.forEach(Server::shutdown);
+        // A second call finds the event loops gone.
+        ChannelGroupFuture answered = loops.isShuttingDown() ? null : http1.close();
         endCalls.run();
+        if (answered != null) {
+            Waiting.upTo(CLOSE_MILLIS, answered::await);
+        }
         servers.forEach(server -> Waiting.upTo(CLOSE_MILLIS, server::awaitTermination));
         servers.forEach(Server::shutdownNow);
         Waiting.upTo(CLOSE_MILLIS, loops.shutdownGracefully(0, CLOSE_MILLIS, TimeUnit.MILLISECONDS)::await);
@@ -138,12 +144,12 @@ public final class ClientPorts {
 
     /** A listening socket that counts its connections, and guards those with TLS. */
     private final class Acceptor extends NioServerSocketChannel {
-        private final Methods methods;
+        private final Protocols protocols;
         private final boolean encrypted;
         private final @Nullable RevocableTrust trust;
 
-        Acceptor(ServerCredentials credentials, Methods methods) {
-            this.methods = methods;
+        Acceptor(ServerCredentials credentials, Protocols protocols) {
+            this.protocols = protocols;
             encrypted = !(credentials instanceof InsecureServerCredentials);
             trust = credentials instanceof TlsServerCredentials tls
                             && tls.getTrustManagers() != null
@@ -168,7 +174,7 @@ public final class ClientPorts {
             channel.config()
                     .setRecvByteBufAllocator(
                             new AdaptiveRecvByteBufAllocator(64, 2 << 10, MAX_READ_BYTES).maxMessagesPerRead(1));
-            channel.pipeline().addLast(new Admission(methods));
+            channel.pipeline().addLast(protocols.detector(encrypted));
             if (encrypted) {
                 channel.pipeline().addLast(TlsGuard.installer(trust, failure -> {
                     if (!TlsFailures.isAbandoned(failure)) {
@@ -177,36 +183,6 @@ public final class ClientPorts {
                 }));
             }
             return 1;
-        }
-    }
-
-    /** Passes gRPC's handler of a connection to {@link Methods#admit}, just before it gets its first bytes. */
-    private static final class Admission extends ChannelInboundHandlerAdapter {
-        private final Methods methods;
-
-        Admission(Methods methods) {
-            this.methods = methods;
-        }
-
-        @Override
-        public void channelActive(ChannelHandlerContext context) {
-            context.fireChannelActive();
-            ChannelHandlerContext tls = context.pipeline().context(SslHandler.class);
-            if (tls != null) {
-                // One read may have both the end of the handshake and the first frames.
-                context.pipeline().addAfter(tls.name(), null, new Admission(methods));
-                context.pipeline().remove(this);
-            }
-        }
-
-        @Override
-        public void channelRead(ChannelHandlerContext context, Object message) {
-            Http2ConnectionHandler connection = context.pipeline().get(Http2ConnectionHandler.class);
-            if (connection != null) {
-                methods.admit(connection);
-                context.pipeline().remove(this);
-            }
-            context.fireChannelRead(message);
         }
     }
 }

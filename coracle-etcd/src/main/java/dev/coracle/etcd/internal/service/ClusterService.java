@@ -1,5 +1,7 @@
 package dev.coracle.etcd.internal.service;
 
+import dev.coracle.Member;
+import dev.coracle.Raft;
 import dev.coracle.etcd.internal.call.Backend;
 import dev.coracle.etcd.internal.call.Call;
 import dev.coracle.etcd.internal.call.Errors;
@@ -13,7 +15,7 @@ import dev.coracle.store.StoreStatus;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** The services {@code Cluster} and {@code Maintenance}, as far as they only inform. */
+/** The services {@code Cluster} and {@code Maintenance}, without the changes of members. */
 public final class ClusterService {
     private static final String MAINTENANCE = "etcdserverpb.Maintenance/";
     private static final long LIST_ALARMS = 0;
@@ -34,6 +36,22 @@ public final class ClusterService {
         methods.unary(MAINTENANCE + "Alarm", Parsers.number("AlarmRequest", "action"), this::alarms);
         // Nothing is ever fragmented.
         methods.unary(MAINTENANCE + "Defragment", bytes -> bytes, (unused, call) -> headerOnly());
+    }
+
+    /** Lets every client choose the leader. */
+    public void addMoveLeaderTo(Methods methods) {
+        methods.unary(MAINTENANCE + "MoveLeader", Parsers.number("MoveLeaderRequest", "targetID"), this::moveLeader);
+    }
+
+    private CompletableFuture<Response> moveLeader(long target, Call call) {
+        Raft<?, ?, ?> raft = backend.raft();
+        if (!raft.isLeader()) {
+            throw Errors.NOT_LEADER.asRuntimeException();
+        }
+        if (raft.members().stream().noneMatch(member -> member.id() == target && member.role() != Member.Role.LEARNER)) {
+            throw Errors.BAD_TRANSFEREE.asRuntimeException();
+        }
+        return raft.transferLeadership(target).thenCompose(unused -> headerOnly());
     }
 
     private CompletableFuture<Response> members(long linearizable, Call call) {

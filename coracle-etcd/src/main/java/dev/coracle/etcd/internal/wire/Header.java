@@ -15,7 +15,7 @@ public record Header(long clusterId, long memberId, long revision, long term) im
 
     /** The response that has this header, followed by other fields. */
     public Response with(Body rest) {
-        return new Response(out -> {
+        return Response.of(out -> {
             out.message(1, CODEC, this);
             rest.writeTo(out);
         });

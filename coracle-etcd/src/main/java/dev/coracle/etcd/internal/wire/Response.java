@@ -6,21 +6,27 @@ import java.io.IOException;
 import java.io.OutputStream;
 
 /** A response whose size is known, but which has not been encoded, so that room can be reserved for it first. */
-public final class Response {
-    private final Measured<Body> fields;
+public interface Response {
+    int size();
 
-    Response(Body fields) {
-        this.fields = Body.CODEC.measure(fields);
-    }
+    void writeTo(OutputStream target) throws IOException;
 
-    public int size() {
-        return fields.size();
-    }
+    /** The protobuf message with these fields. */
+    static Response of(Body body) {
+        Measured<Body> fields = Body.CODEC.measure(body);
+        return new Response() {
+            @Override
+            public int size() {
+                return fields.size();
+            }
 
-    public void writeTo(OutputStream target) throws IOException {
-        CodedOutputStream out =
-                CodedOutputStream.newInstance(target, Math.min(size(), CodedOutputStream.DEFAULT_BUFFER_SIZE));
-        fields.writeTo(out);
-        out.flush();
+            @Override
+            public void writeTo(OutputStream target) throws IOException {
+                CodedOutputStream out =
+                        CodedOutputStream.newInstance(target, Math.min(size(), CodedOutputStream.DEFAULT_BUFFER_SIZE));
+                fields.writeTo(out);
+                out.flush();
+            }
+        };
     }
 }

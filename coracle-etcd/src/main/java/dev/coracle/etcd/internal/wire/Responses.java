@@ -18,7 +18,7 @@ public final class Responses {
     public static final long NO_WATCH = -1;
 
     /** The version of etcd whose API is served. Clients choose features by it. */
-    private static final String VERSION = "3.6.0";
+    public static final String VERSION = "3.6.0";
 
     /** No etcd reports a size of 0, and etcdctl divides by it. */
     private static final long MIN_SIZE_BYTES = 1;
@@ -112,6 +112,11 @@ public final class Responses {
             alarm.uint64(1, memberId);
             alarm.int64(2, NOSPACE);
         });
+    }
+
+    /** The status of an etcd that has never had a user, and whose revision of users is therefore 1. */
+    public static Body authDisabled() {
+        return out -> out.uint64(3, 1);
     }
 
     public static Body watchCreated(long id) {

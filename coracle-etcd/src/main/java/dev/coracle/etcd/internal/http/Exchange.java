@@ -1,0 +1,311 @@
+package dev.coracle.etcd.internal.http;
+
+import dev.coracle.etcd.internal.call.Connection;
+import dev.coracle.etcd.internal.call.Errors;
+import dev.coracle.etcd.internal.call.Intake;
+import dev.coracle.etcd.internal.call.Methods;
+import dev.coracle.etcd.internal.json.JsonResponse;
+import dev.coracle.etcd.internal.json.Message;
+import dev.coracle.etcd.internal.json.Messages;
+import dev.coracle.etcd.internal.wire.Response;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.Status;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufOutputStream;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http.DefaultHttpHeaders;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http2.Http2Error;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+
+/**
+ * One request of HTTP and its response, which the methods take for a call of gRPC. Confined to the connection's event loop. The
+ * listener is never told anything from within a method that it has called.
+ */
+final class Exchange extends ServerCall<byte[], Response> {
+    /** How long a body may take to arrive, and a response may stay where it is. */
+    private static final int PATIENCE_TICKS = 30;
+
+    /** With this much that the socket has not taken, a stream is not ready. */
+    private static final int QUEUE_BYTES = 1 << 10;
+
+    private final Gateway gateway;
+    private final ChannelHandlerContext context;
+    private final Link link;
+    private final Intake intake;
+    private final HttpHeaders headers = new DefaultHttpHeaders();
+    private final Future<?> timer;
+
+    // These four stay as they are if the request is refused at once.
+    private Listener<byte[]> listener = new Listener<>() {};
+    private RequestBody body = new RequestBody(Messages.EMPTY, false);
+    private Message responseType = Messages.EMPTY;
+    private boolean streamed;
+
+    private boolean omitsBody;
+    private boolean received;
+    private int wantedRequests;
+    private boolean begun;
+
+    /** Whether the response is complete, or the link has ended. Nothing more is given to the link then. */
+    private boolean finished;
+
+    private boolean closed;
+    private long unsentBytes;
+    private long progress;
+    private int receivingTicks;
+    private int stalledTicks;
+
+    Exchange(Gateway gateway, ChannelHandlerContext context, Connection connection, Link link) {
+        this.gateway = gateway;
+        this.context = context;
+        this.link = link;
+        intake = new JsonIntake(connection);
+        timer = gateway.everyTick(context, this::onTick);
+    }
+
+    void omitBody() {
+        omitsBody = true;
+    }
+
+    void serve(Methods methods, Methods.Method method, Message request, Message response, boolean needsLeader) {
+        streamed = !method.isUnary();
+        body = new RequestBody(request, streamed);
+        responseType = response;
+        listener = methods.begin(method, this, intake, needsLeader);
+    }
+
+    void maybeAskForBody() {
+        if (!finished) {
+            link.sendContinue();
+        }
+    }
+
+    void onContent(ByteBuf piece) {
+        if (finished || !intake.takesData()) {
+            return;
+        }
+        if (body.maybeAdd(piece)) {
+            intake.recount();
+        } else {
+            refuseSize();
+        }
+    }
+
+    /** The whole body has come. */
+    void onReceived() {
+        received = true;
+        deliver();
+    }
+
+    /** The response has been sent, or never will be. */
+    void onClosed() {
+        if (!closed) {
+            closed = true;
+            finished = true;
+            timer.cancel(false);
+            body.drop();
+            later(() -> listener.onComplete());
+        }
+    }
+
+    private void onTick() {
+        long before = progress;
+        progress = link.progress();
+        stalledTicks = unsentBytes > 0 && progress == before ? stalledTicks + 1 : 0;
+        if (stalledTicks >= PATIENCE_TICKS) {
+            link.reset();
+        } else if (!received && ++receivingTicks >= PATIENCE_TICKS) {
+            refuse(
+                    HttpResponseStatus.REQUEST_TIMEOUT,
+                    Status.DEADLINE_EXCEEDED.withDescription(
+                            "request: its body must be complete within " + PATIENCE_TICKS + " s"));
+        }
+    }
+
+    @Override
+    public void request(int count) {
+        wantedRequests += count;
+        if (received) {
+            later(this::deliver);
+        }
+    }
+
+    private void deliver() {
+        if (finished || wantedRequests == 0 || !body.hasNext() || !intake.takesData()) {
+            return;
+        }
+        wantedRequests--;
+        try {
+            listener.onMessage(body.next());
+            if (!body.hasNext()) {
+                listener.onHalfClose();
+            }
+        } catch (RuntimeException | Error e) {
+            close(Errors.of(e));
+        }
+    }
+
+    @Override
+    public void sendHeaders(Metadata unused) {
+        // The head waits for the first message, because an error before that has a status of its own.
+    }
+
+    @Override
+    public void sendMessage(Response response) {
+        send(response, !streamed);
+    }
+
+    @Override
+    public void close(Status status, Metadata unused) {
+        close(status);
+    }
+
+    void close(Status status) {
+        if (!status.isOk()) {
+            send(begun ? Page.streamError(status) : Page.error(status), true);
+        } else if (!finished) {
+            maybeBegin(HttpResponseStatus.OK, Page.JSON);
+            write(Unpooled.EMPTY_BUFFER, true);
+        }
+    }
+
+    void refuseVerb(String allowed) {
+        headers.set(HttpHeaderNames.ALLOW, allowed);
+        refuse(
+                HttpResponseStatus.METHOD_NOT_ALLOWED,
+                Status.UNIMPLEMENTED.withDescription("Method Not Allowed: use " + allowed));
+    }
+
+    void refuseSize() {
+        refuse(HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE, Errors.TOO_LARGE);
+    }
+
+    /** Ends a request that has not been received, with a status of HTTP that does not follow from the code. */
+    void refuse(HttpResponseStatus status, Status reason) {
+        send(Page.error(status, reason), true);
+    }
+
+    private void send(Response response, boolean last) {
+        if (finished) {
+            return;
+        }
+        int size = response.size();
+        ByteBuf content = omitsBody ? Unpooled.EMPTY_BUFFER : encode(response, size);
+        if (last && !begun) {
+            headers.set(HttpHeaderNames.CONTENT_LENGTH, size);
+        }
+        if (response instanceof Page page) {
+            maybeBegin(page.status(), page.contentType());
+        } else {
+            maybeBegin(HttpResponseStatus.OK, Page.JSON);
+        }
+        write(content, last);
+    }
+
+    private ByteBuf encode(Response response, int size) {
+        ByteBuf content = context.alloc().ioBuffer(size);
+        try {
+            response.writeTo(new ByteBufOutputStream(content));
+            return content.retain();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } finally {
+            content.release();
+        }
+    }
+
+    private void maybeBegin(HttpResponseStatus status, String contentType) {
+        if (!begun) {
+            begun = true;
+            link.sendHead(
+                    status,
+                    headers.set(HttpHeaderNames.CONTENT_TYPE, contentType).set("x-content-type-options", "nosniff"));
+        }
+    }
+
+    private void write(ByteBuf content, boolean last) {
+        // The end of a stream has no bytes, but can be stalled too.
+        int size = content.readableBytes() + 1;
+        finished = last;
+        unsentBytes += size;
+        link.send(content, last).addListener(written -> {
+            boolean wasReady = unsentBytes < QUEUE_BYTES;
+            unsentBytes -= size;
+            if (!written.isSuccess()) {
+                later(this::reset);
+            } else if (!wasReady && isReady()) {
+                later(() -> listener.onReady());
+            }
+        });
+    }
+
+    private void reset() {
+        if (!closed) {
+            link.reset();
+        }
+    }
+
+    private void later(Runnable task) {
+        try {
+            context.executor().execute(task);
+        } catch (RejectedExecutionException e) {
+            // The server has closed, and has ended all calls before.
+        }
+    }
+
+    @Override
+    public boolean isReady() {
+        return !closed && unsentBytes < QUEUE_BYTES;
+    }
+
+    @Override
+    public boolean isCancelled() {
+        return closed;
+    }
+
+    @Override
+    public MethodDescriptor<byte[], Response> getMethodDescriptor() {
+        throw new UnsupportedOperationException("only gRPC's own calls have a descriptor");
+    }
+
+    private final class JsonIntake extends Intake {
+        private long seenProgress;
+
+        JsonIntake(Connection connection) {
+            super(context.executor(), connection);
+        }
+
+        @Override
+        protected long unreadBytes() {
+            return body.memoryBytes();
+        }
+
+        @Override
+        protected boolean hasSentMore() {
+            long before = seenProgress;
+            seenProgress = link.progress();
+            return seenProgress != before;
+        }
+
+        @Override
+        protected void reset(Http2Error unused) {
+            Exchange.this.reset();
+        }
+
+        @Override
+        protected Response encode(Response response) {
+            return response instanceof Page
+                    ? response
+                    : new JsonResponse(response, responseType, streamed, gateway.maxResponseBytes());
+        }
+    }
+}

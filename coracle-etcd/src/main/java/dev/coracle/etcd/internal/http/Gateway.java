@@ -1,0 +1,125 @@
+package dev.coracle.etcd.internal.http;
+
+import dev.coracle.etcd.internal.call.Limits;
+import dev.coracle.etcd.internal.call.Methods;
+import dev.coracle.etcd.internal.call.Unserved;
+import dev.coracle.etcd.internal.json.Messages;
+import dev.coracle.etcd.internal.wire.Response;
+import io.grpc.Status;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPipeline;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpRequestDecoder;
+import io.netty.handler.codec.http.HttpResponseEncoder;
+import io.netty.handler.codec.http.QueryStringDecoder;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.netty.util.AsciiString;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** Turns the requests of plain HTTP into calls of the same methods as gRPC's, under the same limits. */
+public final class Gateway {
+    /** How etcd's gateway is told what gRPC's clients say with {@code hasleader}. */
+    private static final AsciiString HAS_LEADER = AsciiString.of("grpc-metadata-hasleader");
+
+    private static final AsciiString FETCH_SITE = AsciiString.of("sec-fetch-site");
+
+    /** What a proxy may put before the path. */
+    private static final Pattern AUTHORITY = Pattern.compile("^https?://[^/]*");
+
+    private final Methods methods;
+    private final Probes probes;
+    private final Duration tick;
+    private final int maxResponseBytes;
+
+    /** @param tick the unit of all timeouts, which is a second except in tests */
+    public Gateway(Methods methods, Probes probes, Limits limits, Duration tick) {
+        this.methods = methods;
+        this.probes = probes;
+        this.tick = tick;
+        maxResponseBytes = (int) Math.min(1 << 30, 2 * limits.responseBytes());
+    }
+
+    /** Serves HTTP/1.1 at the end of a pipeline. */
+    public void serveHttp1(ChannelPipeline pipeline) {
+        pipeline.addLast(
+                new HttpResponseEncoder(), new HttpRequestDecoder(), new Http1Connection(this, methods.connection()));
+    }
+
+    /** Serves gRPC and other requests of HTTP/2. It must be called before the connection's first frame is read. */
+    public void serveHttp2(Http2ConnectionHandler handler) {
+        var connection = methods.admit(handler);
+        handler.decoder().frameListener(new Http2Requests(this, handler, connection));
+    }
+
+    int maxResponseBytes() {
+        return maxResponseBytes;
+    }
+
+    Future<?> everyTick(ChannelHandlerContext context, Runnable task) {
+        return context.executor().scheduleWithFixedDelay(task, tick.toNanos(), tick.toNanos(), TimeUnit.NANOSECONDS);
+    }
+
+    /**
+     * Begins or refuses a request whose head has come.
+     *
+     * @param headers finds a header by its name in lower case
+     */
+    void begin(Exchange exchange, String verb, String target, Function<AsciiString, @Nullable CharSequence> headers) {
+        if (verb.equals("HEAD")) {
+            exchange.omitBody();
+        }
+        QueryStringDecoder uri =
+                new QueryStringDecoder(AUTHORITY.matcher(target).replaceFirst(""));
+        Supplier<CompletableFuture<Response>> page;
+        try {
+            page = probes.find(uri.path(), uri.parameters());
+        } catch (IllegalArgumentException e) {
+            exchange.close(Status.INVALID_ARGUMENT.withDescription("the URL is malformed: " + e.getMessage()));
+            return;
+        }
+        Route route = Route.find(uri.path());
+        if (page == null && route == null) {
+            exchange.close(Status.NOT_FOUND.withDescription("Not Found: this port serves etcd's API by gRPC and by POST"
+                    + " below /v3/, and /version, /health, /livez, /readyz and /metrics"));
+        } else if (page != null ? !verb.equals("GET") && !verb.equals("HEAD") : !verb.equals("POST")) {
+            exchange.refuseVerb(page != null ? "GET, HEAD" : "POST");
+        } else if (page != null) {
+            Methods.Method method = Methods.unary(bytes -> bytes, (unused, call) -> {
+                call.allowRepetition();
+                return page.get();
+            });
+            exchange.serve(methods, method, Messages.EMPTY, Messages.EMPTY, false);
+        } else if (route != null) {
+            call(exchange, route, headers);
+        }
+    }
+
+    private void call(Exchange exchange, Route route, Function<AsciiString, @Nullable CharSequence> headers) {
+        Methods.Method method = methods.find(route.method());
+        CharSequence length = headers.apply(HttpHeaderNames.CONTENT_LENGTH);
+        // Browsers name the origin of every POST. The port has no page of its own, so an origin that matches the host
+        // is another site too, which has pointed its name here. The type of the content proves nothing: curl sends that
+        // of a form.
+        if (headers.apply(HttpHeaderNames.ORIGIN) != null || headers.apply(FETCH_SITE) != null) {
+            exchange.close(Status.PERMISSION_DENIED.withDescription(
+                    "a page in a browser must not use etcd's API; send neither Origin nor Sec-Fetch-Site"));
+        } else if (method == null) {
+            exchange.close(Unserved.status(route.method()));
+        } else if (length != null && Long.parseLong(length.toString()) > RequestBody.MAX_BYTES) {
+            exchange.refuseSize();
+        } else {
+            boolean needsLeader = AsciiString.contentEquals("true", headers.apply(HAS_LEADER));
+            exchange.serve(methods, method, route.request(), route.response(), needsLeader);
+            if (AsciiString.contentEqualsIgnoreCase("100-continue", headers.apply(HttpHeaderNames.EXPECT))) {
+                exchange.maybeAskForBody();
+            }
+        }
+    }
+}

@@ -1,0 +1,242 @@
+package dev.coracle.etcd.internal.http;
+
+import dev.coracle.etcd.internal.call.Connection;
+import io.grpc.Status;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundBuffer;
+import io.netty.channel.ChannelPromise;
+import io.netty.handler.codec.TooLongFrameException;
+import io.netty.handler.codec.http.DefaultFullHttpResponse;
+import io.netty.handler.codec.http.DefaultHttpContent;
+import io.netty.handler.codec.http.DefaultHttpResponse;
+import io.netty.handler.codec.http.DefaultLastHttpContent;
+import io.netty.handler.codec.http.HttpContent;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaderValues;
+import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.codec.http.HttpObject;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpResponse;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.HttpUtil;
+import io.netty.handler.codec.http.HttpVersion;
+import io.netty.handler.codec.http.LastHttpContent;
+import io.netty.util.ReferenceCountUtil;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.Future;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Serves the requests of a connection of HTTP/1.1, one at a time. Confined to its event loop. */
+final class Http1Connection extends ChannelDuplexHandler {
+    private static final Logger LOG = LoggerFactory.getLogger(Http1Connection.class);
+
+    /** Until the head of the next request must be complete. It is more than the minute between two scrapes. */
+    private static final int IDLE_TICKS = 75;
+
+    /** How long the rest of a refused request is dropped. Closing earlier would destroy the refusal on its way. */
+    private static final int LINGER_TICKS = 5;
+
+    /** How long a request may wait behind another. Nothing is read meanwhile, so a client that leaves is not noticed. */
+    private static final int PIPELINE_TICKS = 30;
+
+    private final Gateway gateway;
+    private final Connection connection;
+
+    /** What has been read behind the request that is being served. Reading pauses while there is any. */
+    private final Deque<HttpObject> waiting = new ArrayDeque<>(2);
+
+    private @Nullable Exchange exchange;
+
+    /** Whether a request has begun and not ended. */
+    private boolean receiving;
+
+    /** Whether no further request is served. */
+    private boolean closing;
+
+    /** For how long it has been idle, has lingered, or has had a request waiting. */
+    private int ticks;
+
+    Http1Connection(Gateway gateway, Connection connection) {
+        this.gateway = gateway;
+        this.connection = connection;
+    }
+
+    @Override
+    public void handlerAdded(ChannelHandlerContext context) {
+        Future<?> timer = gateway.everyTick(context, () -> onTick(context));
+        context.channel().closeFuture().addListener(closed -> timer.cancel(false));
+    }
+
+    private void onTick(ChannelHandlerContext context) {
+        if (exchange == null) {
+            if (++ticks >= (closing ? LINGER_TICKS : IDLE_TICKS)) {
+                var unused = context.close();
+            }
+        } else if (!waiting.isEmpty() && ++ticks >= PIPELINE_TICKS) {
+            closing = true;
+            proceed(context);
+        }
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object message) {
+        if (message instanceof HttpObject part) {
+            waiting.addLast(part);
+            proceed(context);
+        } else {
+            ReferenceCountUtil.release(message);
+        }
+    }
+
+    private void proceed(ChannelHandlerContext context) {
+        while (!waiting.isEmpty() && (exchange == null || receiving || closing)) {
+            HttpObject part = waiting.removeFirst();
+            try {
+                if (receiving || !closing) {
+                    handle(context, part);
+                }
+            } finally {
+                ReferenceCountUtil.release(part);
+            }
+        }
+        context.channel().config().setAutoRead(waiting.isEmpty());
+    }
+
+    private void handle(ChannelHandlerContext context, HttpObject part) {
+        Throwable failure = part.decoderResult().cause();
+        if (part instanceof HttpRequest request) {
+            receiving = true;
+            closing = !HttpUtil.isKeepAlive(request);
+            ticks = 0;
+            exchange = new Exchange(gateway, context, connection, new Reply(context, request.protocolVersion()));
+            if (failure == null) {
+                gateway.begin(exchange, request.method().name(), request.uri(), request.headers()::get);
+            }
+        }
+        if (failure == null && part instanceof LastHttpContent) {
+            receiving = false;
+        }
+        if (exchange == null) {
+            maybeClose(context);
+        } else if (failure != null) {
+            exchange.refuse(
+                    failure instanceof TooLongFrameException
+                            ? HttpResponseStatus.REQUEST_HEADER_FIELDS_TOO_LARGE
+                            : HttpResponseStatus.BAD_REQUEST,
+                    Status.INVALID_ARGUMENT.withDescription("the request is not valid HTTP: " + failure.getMessage()));
+        } else if (part instanceof HttpContent piece) {
+            exchange.onContent(piece.content());
+            if (!receiving) {
+                exchange.onReceived();
+            }
+        }
+    }
+
+    private void endExchange() {
+        if (exchange != null) {
+            exchange.onClosed();
+            exchange = null;
+            ticks = 0;
+        }
+    }
+
+    private void maybeClose(ChannelHandlerContext context) {
+        if (closing && !receiving && exchange == null) {
+            var unused = context.close();
+        }
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext context) {
+        closing = true;
+        receiving = false;
+        endExchange();
+        proceed(context);
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+        if (!(cause instanceof IOException)) {
+            LOG.error("a connection of etcd's API failed unexpectedly", cause);
+        }
+        var unused = context.close();
+    }
+
+    /** The server closes. A response that is under way still gets its end. */
+    @Override
+    public void close(ChannelHandlerContext context, ChannelPromise promise) {
+        closing = true;
+        context.channel().closeFuture().addListener(closed -> promise.trySuccess());
+        if (exchange == null) {
+            var unused = context.close();
+        }
+    }
+
+    /** Only gRPC writes from further back: it has set up the connection's TLS, and gives up waiting for HTTP/2. */
+    @Override
+    public void write(ChannelHandlerContext context, Object command, ChannelPromise promise) {
+        promise.trySuccess();
+    }
+
+    private final class Reply implements Link {
+        private final ChannelHandlerContext context;
+        private final HttpVersion version;
+
+        Reply(ChannelHandlerContext context, HttpVersion version) {
+            this.context = context;
+            this.version = version.equals(HttpVersion.HTTP_1_0) ? version : HttpVersion.HTTP_1_1;
+        }
+
+        @Override
+        public void sendContinue() {
+            var unused = context.writeAndFlush(new DefaultFullHttpResponse(version, HttpResponseStatus.CONTINUE));
+        }
+
+        @Override
+        public void sendHead(HttpResponseStatus status, HttpHeaders headers) {
+            HttpResponse head = new DefaultHttpResponse(version, status, headers);
+            boolean streamed = !headers.contains(HttpHeaderNames.CONTENT_LENGTH);
+            boolean chunked = streamed && version.equals(HttpVersion.HTTP_1_1);
+            closing |= receiving || (streamed && !chunked);
+            HttpUtil.setTransferEncodingChunked(head, chunked);
+            if (closing || version.equals(HttpVersion.HTTP_1_0)) {
+                headers.set(HttpHeaderNames.CONNECTION, closing ? HttpHeaderValues.CLOSE : HttpHeaderValues.KEEP_ALIVE);
+            }
+            var unused = context.write(head);
+        }
+
+        @Override
+        public ChannelFuture send(ByteBuf content, boolean last) {
+            if (!last) {
+                return context.writeAndFlush(new DefaultHttpContent(content));
+            }
+            // The write may be done at once, and the next request must not begin within this one.
+            return context.writeAndFlush(new DefaultLastHttpContent(content))
+                    .addListener(written -> context.executor().execute(() -> {
+                        closing |= !written.isSuccess();
+                        endExchange();
+                        maybeClose(context);
+                        proceed(context);
+                    }));
+        }
+
+        @Override
+        public long progress() {
+            ChannelOutboundBuffer queue = context.channel().unsafe().outboundBuffer();
+            return queue == null ? 0 : queue.totalPendingWriteBytes() - queue.currentProgress();
+        }
+
+        @Override
+        public void reset() {
+            // From the front, because TLS would first wait for the client to take its farewell.
+            var unused = context.pipeline().firstContext().close();
+        }
+    }
+}

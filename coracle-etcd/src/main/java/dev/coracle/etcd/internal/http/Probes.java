@@ -1,0 +1,132 @@
+package dev.coracle.etcd.internal.http;
+
+import dev.coracle.Member;
+import dev.coracle.Raft;
+import dev.coracle.etcd.internal.call.Backend;
+import dev.coracle.etcd.internal.call.Errors;
+import dev.coracle.etcd.internal.wire.Response;
+import dev.coracle.etcd.internal.wire.Responses;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The pages that probes and scrapers read, in etcd's words. A full store fails none of them: it still reads, renews and deletes,
+ * and all members are full together.
+ */
+public final class Probes {
+    private static final String TEXT = "text/plain; charset=utf-8";
+    private static final String PASSED = "";
+    private static final String SERIALIZABLE = "serializable_read";
+    private static final String LINEARIZABLE = "linearizable_read";
+    private static final String NON_LEARNER = "non_learner";
+    private static final Map<String, List<String>> CHECKS =
+            Map.of("/livez", List.of(SERIALIZABLE), "/readyz", List.of(SERIALIZABLE, LINEARIZABLE, NON_LEARNER));
+
+    private static final Page VERSION = new Page(
+            HttpResponseStatus.OK,
+            Page.JSON,
+            "{\"etcdserver\":\"%1$s\",\"etcdcluster\":\"%1$s\",\"storage\":\"%1$s\"}".formatted(Responses.VERSION));
+
+    private static final String GAUGES = """
+            # HELP etcd_server_has_leader Whether this member knows a leader.
+            # TYPE etcd_server_has_leader gauge
+            etcd_server_has_leader %s
+            # HELP etcd_server_is_leader Whether this member leads.
+            # TYPE etcd_server_is_leader gauge
+            etcd_server_is_leader %s
+            """;
+
+    private final Backend backend;
+    private final @Nullable Supplier<String> metrics;
+
+    /** @param metrics returns Prometheus's text format, and may take its time; null for two gauges about the leader */
+    public Probes(Backend backend, @Nullable Supplier<String> metrics) {
+        this.backend = backend;
+        this.metrics = metrics;
+    }
+
+    /** What makes the page at a path, or null if there is none. */
+    @Nullable Supplier<CompletableFuture<Response>> find(String path, Map<String, List<String>> query) {
+        return switch (path) {
+            case "/version" -> () -> CompletableFuture.completedFuture(VERSION);
+            case "/health" ->
+                () -> health(query.getOrDefault("serializable", List.of()).contains("true"));
+            case "/metrics" -> () -> CompletableFuture.supplyAsync(this::scrape, backend.readers());
+            default -> findChecks(path, query);
+        };
+    }
+
+    private @Nullable Supplier<CompletableFuture<Response>> findChecks(String path, Map<String, List<String>> query) {
+        int slash = path.indexOf('/', 1);
+        List<String> names = CHECKS.getOrDefault(slash < 0 ? path : path.substring(0, slash), List.of()).stream()
+                .filter(name -> slash < 0 || name.equals(path.substring(slash + 1)))
+                .toList();
+        List<String> excluded = query.getOrDefault("exclude", List.of());
+        List<String> wanted =
+                names.stream().filter(name -> !excluded.contains(name)).toList();
+        return names.isEmpty() ? null : () -> report(wanted, query.containsKey("verbose"));
+    }
+
+    private CompletableFuture<Response> health(boolean serializable) {
+        return (serializable ? CompletableFuture.completedFuture(PASSED) : read()).thenApply(failure -> {
+            String reason = failure.isEmpty() ? "" : knowsLeader() ? "RANGE ERROR" : "RAFT NO LEADER";
+            return page(
+                    failure.isEmpty(),
+                    Page.JSON,
+                    "{\"health\":\"" + failure.isEmpty() + "\",\"reason\":\"" + reason + "\"}");
+        });
+    }
+
+    private CompletableFuture<Response> report(List<String> names, boolean verbose) {
+        return (names.contains(LINEARIZABLE) ? read() : CompletableFuture.completedFuture(PASSED)).thenApply(read -> {
+            StringBuilder lines = new StringBuilder();
+            boolean passed = true;
+            for (String name : names) {
+                // A member that answers can read its own state.
+                String failure = switch (name) {
+                    case LINEARIZABLE -> read;
+                    case NON_LEARNER -> isLearner() ? "not supported for learner" : PASSED;
+                    default -> PASSED;
+                };
+                passed &= failure.isEmpty();
+                lines.append(failure.isEmpty() ? "[+]" + name + " ok\n" : "[-]" + name + " failed: " + failure + "\n");
+            }
+            return page(passed, TEXT, passed ? (verbose ? lines : "") + "ok\n" : lines.toString());
+        });
+    }
+
+    /** Why a linearizable read fails, or {@link #PASSED}. */
+    private CompletableFuture<String> read() {
+        return knowsLeader()
+                ? backend.latestState()
+                        .handle((state, failure) -> failure == null
+                                ? PASSED
+                                : String.valueOf(Errors.of(failure).getDescription()))
+                : CompletableFuture.completedFuture(String.valueOf(Errors.NO_LEADER.getDescription()));
+    }
+
+    private boolean knowsLeader() {
+        return backend.raft().leader().isPresent();
+    }
+
+    private boolean isLearner() {
+        Raft<?, ?, ?> raft = backend.raft();
+        return raft.members().stream()
+                .anyMatch(member -> member.id() == raft.id() && member.role() == Member.Role.LEARNER);
+    }
+
+    private Response scrape() {
+        return page(
+                true,
+                "text/plain; version=0.0.4; charset=utf-8",
+                metrics != null ? metrics.get() : GAUGES.formatted(knowsLeader() ? 1 : 0, backend.raft().isLeader() ? 1 : 0));
+    }
+
+    private static Page page(boolean passed, String contentType, String text) {
+        return new Page(passed ? HttpResponseStatus.OK : HttpResponseStatus.SERVICE_UNAVAILABLE, contentType, text);
+    }
+}

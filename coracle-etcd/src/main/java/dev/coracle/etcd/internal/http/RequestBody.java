@@ -1,0 +1,80 @@
+package dev.coracle.etcd.internal.http;
+
+import dev.coracle.etcd.internal.call.Limits;
+import dev.coracle.etcd.internal.json.JsonRequests;
+import dev.coracle.etcd.internal.json.Message;
+import io.grpc.Status;
+import io.netty.buffer.ByteBuf;
+import java.util.Arrays;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Collects the body of a request, and then yields its messages. Only a stream may have several. */
+final class RequestBody {
+    /** The largest message in base64, with room for the JSON around it. */
+    static final int MAX_BYTES = Limits.MAX_MESSAGE_BYTES / 2 * 3;
+
+    private static final byte[] NONE = {};
+
+    private final Message type;
+    private final boolean streamed;
+    private byte[] bytes = NONE;
+    private int length;
+
+    /** Null until the first message is taken, and after the last one. */
+    private @Nullable JsonRequests messages;
+
+    private boolean exhausted;
+
+    RequestBody(Message type, boolean streamed) {
+        this.type = type;
+        this.streamed = streamed;
+    }
+
+    /** Adds a piece, or returns false if the body would be too large. */
+    boolean maybeAdd(ByteBuf piece) {
+        int count = piece.readableBytes();
+        if (count > MAX_BYTES - length) {
+            return false;
+        }
+        if (length + count > bytes.length) {
+            bytes = Arrays.copyOf(bytes, Math.min(MAX_BYTES, Math.max(length + count, 2 * length)));
+        }
+        piece.getBytes(piece.readerIndex(), bytes, length, count);
+        length += count;
+        return true;
+    }
+
+    int memoryBytes() {
+        return bytes.length;
+    }
+
+    boolean hasNext() {
+        return !exhausted;
+    }
+
+    /**
+     * The next message of the complete body. As in etcd, an empty body is a message without fields.
+     *
+     * @throws io.grpc.StatusRuntimeException if it is malformed or too large
+     */
+    byte[] next() {
+        JsonRequests rest = Objects.requireNonNullElseGet(messages, () -> new JsonRequests(type, bytes, length));
+        messages = rest;
+        byte[] message = rest.hasNext() || streamed ? rest.next() : NONE;
+        if (!rest.hasNext()) {
+            drop();
+        } else if (!streamed) {
+            throw Status.INVALID_ARGUMENT
+                    .withDescription("the request is malformed: nothing must follow its object")
+                    .asRuntimeException();
+        }
+        return message;
+    }
+
+    void drop() {
+        exhausted = true;
+        messages = null;
+        bytes = NONE;
+    }
+}

@@ -1,0 +1,206 @@
+package dev.coracle.etcd.internal.json;
+
+import com.google.gson.stream.JsonReader;
+import com.google.gson.stream.JsonToken;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
+import dev.coracle.etcd.internal.call.Errors;
+import dev.coracle.etcd.internal.call.Limits;
+import dev.coracle.etcd.internal.json.Message.Field;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import java.io.IOException;
+import java.io.Reader;
+import java.math.BigDecimal;
+import java.util.Base64;
+import java.util.BitSet;
+
+/**
+ * Turns the JSON objects in a body that nobody vouches for into the bytes that a client of gRPC would have sent. As in etcd,
+ * unknown fields and {@code null} are ignored, numbers may be texts, and enums may be numbers.
+ */
+public final class JsonRequests {
+    /** Each nested transaction takes three levels. */
+    private static final int MAX_DEPTH = 120;
+
+    private static final int MAX_NUMBER_CHARS = 40;
+    private static final int MAX_ERROR_CHARS = 200;
+    private static final int BUFFER_BYTES = 64;
+
+    private final Message type;
+    private final byte[] body;
+    private final int length;
+    private int position;
+
+    public JsonRequests(Message type, byte[] body, int length) {
+        this.type = type;
+        this.body = body;
+        this.length = length;
+    }
+
+    /** Whether anything but white space is left. */
+    public boolean hasNext() {
+        while (position < length && " \t\r\n".indexOf(body[position]) >= 0) {
+            position++;
+        }
+        return position < length;
+    }
+
+    /**
+     * Reads the next object.
+     *
+     * @throws StatusRuntimeException if it is malformed or too large
+     */
+    public byte[] next() {
+        try {
+            return message(new JsonReader(new Source()), type, 0).toByteArray();
+        } catch (IOException e) {
+            // Gson's own words advise the programmer who calls it.
+            throw malformed("it is not valid JSON, before byte " + position);
+        }
+    }
+
+    private static ByteString message(JsonReader in, Message message, int depth) throws IOException {
+        expect(in, JsonToken.BEGIN_OBJECT, "an object");
+        checkDepth(depth);
+        ByteString.Output bytes = ByteString.newOutput(BUFFER_BYTES);
+        CodedOutputStream out = CodedOutputStream.newInstance(bytes, BUFFER_BYTES);
+        BitSet seen = new BitSet();
+        in.beginObject();
+        while (in.hasNext()) {
+            Field field = message.field(in.nextName());
+            if (field == null || in.peek() == JsonToken.NULL) {
+                skip(in, depth + 1);
+            } else if (seen.get(field.number())) {
+                throw malformed(field.name() + " must be given only once");
+            } else {
+                seen.set(field.number());
+                values(in, field, out, depth + 1);
+            }
+        }
+        in.endObject();
+        out.flush();
+        return bytes.toByteString();
+    }
+
+    private static void values(JsonReader in, Field field, CodedOutputStream out, int depth) throws IOException {
+        if (field.repeated()) {
+            expect(in, JsonToken.BEGIN_ARRAY, "an array");
+            in.beginArray();
+            while (in.hasNext()) {
+                value(in, field, out, depth + 1);
+            }
+            in.endArray();
+        } else {
+            value(in, field, out, depth);
+        }
+    }
+
+    private static void value(JsonReader in, Field field, CodedOutputStream out, int depth) throws IOException {
+        switch (field.type()) {
+            case INT64, UINT64, ENUM -> out.writeInt64(field.number(), number(in, field));
+            case BOOL -> {
+                expect(in, JsonToken.BOOLEAN, "true or false");
+                out.writeBool(field.number(), in.nextBoolean());
+            }
+            case BYTES -> out.writeByteArray(field.number(), base64(in, field));
+            case MESSAGE -> out.writeBytes(field.number(), message(in, field.message(), depth));
+            case STRING -> throw new IllegalStateException(field.name() + ": no request that is served has a text");
+        }
+        if (out.getTotalBytesWritten() > Limits.MAX_MESSAGE_BYTES) {
+            throw Errors.TOO_LARGE.asRuntimeException();
+        }
+    }
+
+    private static long number(JsonReader in, Field field) throws IOException {
+        boolean unsigned = field.type() == Message.Type.UINT64;
+        String text = in.peek() == JsonToken.STRING || in.peek() == JsonToken.NUMBER ? in.nextString() : "";
+        if (field.constants().contains(text)) {
+            return field.constants().indexOf(text);
+        }
+        try {
+            if (text.length() > MAX_NUMBER_CHARS) {
+                throw new NumberFormatException();
+            }
+            // Languages without integers write 1000 as 1000.0 or 1e3.
+            long number = unsigned ? Long.parseUnsignedLong(text) : new BigDecimal(text).longValueExact();
+            return field.type() == Message.Type.ENUM ? Math.toIntExact(number) : number;
+        } catch (NumberFormatException | ArithmeticException e) {
+            throw malformed(field.name() + " must be "
+                    + (field.constants().isEmpty()
+                            ? (unsigned ? "an unsigned" : "a signed") + " integer of 64 bits"
+                            : "one of " + field.constants())
+                    + (text.isEmpty() ? "" : ", not " + text));
+        }
+    }
+
+    private static byte[] base64(JsonReader in, Field field) throws IOException {
+        expect(in, JsonToken.STRING, "a text in base64");
+        // The program base64 breaks its lines.
+        String text = in.nextString().replace("\n", "").replace("\r", "");
+        try {
+            return (text.contains("-") || text.contains("_") ? Base64.getUrlDecoder() : Base64.getDecoder())
+                    .decode(text);
+        } catch (IllegalArgumentException e) {
+            throw malformed(field.name() + " must be a text in base64, not " + text);
+        }
+    }
+
+    /** Older versions of Gson would skip any depth, with memory for each level. */
+    private static void skip(JsonReader in, int depth) throws IOException {
+        checkDepth(depth);
+        if (in.peek() == JsonToken.BEGIN_ARRAY) {
+            in.beginArray();
+            while (in.hasNext()) {
+                skip(in, depth + 1);
+            }
+            in.endArray();
+        } else if (in.peek() == JsonToken.BEGIN_OBJECT) {
+            in.beginObject();
+            while (in.hasNext()) {
+                in.nextName();
+                skip(in, depth + 1);
+            }
+            in.endObject();
+        } else {
+            in.skipValue();
+        }
+    }
+
+    private static void checkDepth(int depth) {
+        if (depth > MAX_DEPTH) {
+            throw malformed("it must be nested at most " + MAX_DEPTH + " levels deep");
+        }
+    }
+
+    private static void expect(JsonReader in, JsonToken token, String what) throws IOException {
+        if (in.peek() != token) {
+            throw malformed(in.getPath().replaceFirst("^\\$$", "it").replaceFirst("^\\$\\.", "") + " must be " + what);
+        }
+    }
+
+    private static StatusRuntimeException malformed(String rule) {
+        String shown = rule.length() > MAX_ERROR_CHARS ? rule.substring(0, MAX_ERROR_CHARS) + "..." : rule;
+        return Status.INVALID_ARGUMENT
+                .withDescription("the request is malformed: " + shown)
+                .asRuntimeException();
+    }
+
+    /**
+     * Ends each read behind a closing brace, so that Gson takes nothing of the next object. It need not decode UTF-8, because
+     * every name and value that counts is ASCII.
+     */
+    private final class Source extends Reader {
+        @Override
+        public int read(char[] target, int offset, int wanted) {
+            int count = 0;
+            while (count < wanted && position < length && (count == 0 || body[position - 1] != '}')) {
+                target[offset + count++] = (char) (body[position++] & 0xff);
+            }
+            return count == 0 && wanted > 0 ? -1 : count;
+        }
+
+        @Override
+        public void close() {}
+    }
+}

@@ -1,0 +1,80 @@
+package dev.coracle.etcd.internal.json;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.gson.stream.JsonWriter;
+import dev.coracle.etcd.internal.wire.Response;
+import io.grpc.Status;
+import java.io.BufferedWriter;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.OutputStreamWriter;
+import java.io.UncheckedIOException;
+import java.io.Writer;
+
+/** A response in JSON. It is translated twice, to count and to write, so that it takes no memory before it has room. */
+public final class JsonResponse implements Response {
+    private static final int BUFFER_CHARS = 512;
+
+    private final Response bytes;
+    private final Message type;
+    private final boolean streamed;
+    private int size;
+
+    /**
+     * Measures a response.
+     *
+     * @param streamed whether it is a line of a stream, and so the field {@code result} of an object
+     * @throws io.grpc.StatusRuntimeException if it has more than {@code maxBytes}
+     */
+    public JsonResponse(Response bytes, Message type, boolean streamed, int maxBytes) {
+        this.bytes = bytes;
+        this.type = type;
+        this.streamed = streamed;
+        try {
+            writeTo(new Counter(maxBytes));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Override
+    public int size() {
+        return size;
+    }
+
+    @Override
+    public void writeTo(OutputStream target) throws IOException {
+        Writer text = new BufferedWriter(new OutputStreamWriter(target, UTF_8), BUFFER_CHARS);
+        text.write(streamed ? "{\"result\":" : "");
+        Translator translator = new Translator(type, new JsonWriter(text));
+        bytes.writeTo(translator);
+        translator.endMessage();
+        text.write(streamed ? "}\n" : "");
+        text.flush();
+    }
+
+    private final class Counter extends OutputStream {
+        private final int maxBytes;
+
+        Counter(int maxBytes) {
+            this.maxBytes = maxBytes;
+        }
+
+        @Override
+        public void write(int value) {
+            write(new byte[1], 0, 1);
+        }
+
+        @Override
+        public void write(byte[] source, int offset, int length) {
+            if (length > maxBytes - size) {
+                throw Status.RESOURCE_EXHAUSTED
+                        .withDescription("response: it has more than " + maxBytes
+                                + " bytes as JSON; ask for less. A write has taken effect")
+                        .asRuntimeException();
+            }
+            size += length;
+        }
+    }
+}

@@ -1,0 +1,77 @@
+package dev.coracle.etcd.internal.json;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** The names, numbers and types of a message's fields. {@link Messages} declares them all before any is used. */
+public final class Message {
+    private static final Pattern UNDERSCORE = Pattern.compile("_(.)");
+
+    enum Type {
+        INT64,
+        UINT64,
+        BOOL,
+        ENUM,
+        BYTES,
+        STRING,
+        MESSAGE
+    }
+
+    /** @param constants the names of an enum's constants, from 0 on */
+    record Field(
+            int number, String name, Type type, boolean repeated, List<String> constants, @Nullable Message inner) {
+        Message message() {
+            return Objects.requireNonNull(inner);
+        }
+    }
+
+    private final Map<Integer, Field> byNumber = new HashMap<>();
+    private final Map<String, Field> byName = new HashMap<>();
+
+    Message() {}
+
+    Message with(int number, String name, Type type) {
+        return add(new Field(number, name, type, false, List.of(), null));
+    }
+
+    Message with(int number, String name, Message inner) {
+        return add(new Field(number, name, Type.MESSAGE, false, List.of(), inner));
+    }
+
+    Message withEnum(int number, String name, String... constants) {
+        return add(new Field(number, name, Type.ENUM, false, List.of(constants), null));
+    }
+
+    Message withList(int number, String name, Type type, String... constants) {
+        return add(new Field(number, name, type, true, List.of(constants), null));
+    }
+
+    Message withList(int number, String name, Message inner) {
+        return add(new Field(number, name, Type.MESSAGE, true, List.of(), inner));
+    }
+
+    private Message add(Field field) {
+        byNumber.put(field.number(), field);
+        byName.put(field.name(), field);
+        byName.put(
+                UNDERSCORE
+                        .matcher(field.name())
+                        .replaceAll(match -> Character.toString(
+                                Character.toUpperCase(match.group(1).charAt(0)))),
+                field);
+        return this;
+    }
+
+    @Nullable Field field(int number) {
+        return byNumber.get(number);
+    }
+
+    /** Finds {@code range_end} also as {@code rangeEnd}, as protobuf's mapping to JSON demands. */
+    @Nullable Field field(String name) {
+        return byName.get(name);
+    }
+}

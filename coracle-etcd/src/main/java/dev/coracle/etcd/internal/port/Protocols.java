@@ -1,0 +1,150 @@
+package dev.coracle.etcd.internal.port;
+
+import dev.coracle.etcd.internal.http.Gateway;
+import dev.coracle.transport.grpc.internal.tls.TlsGuard;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelConfig;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.ChannelPipeline;
+import io.netty.channel.group.ChannelGroup;
+import io.netty.handler.codec.ByteToMessageDecoder;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.handler.ssl.SslHandshakeCompletionEvent;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** Finds whether a connection that gRPC's server has accepted speaks HTTP/2 or HTTP/1.1, and sets it up for that. */
+final class Protocols {
+    static final long HANDSHAKE_SECONDS = 10;
+
+    /** HTTP/1.1 has no pings, so TCP's must find a client that has died during a watch. In seconds. */
+    private static final Map<String, Integer> KEEP_ALIVE = Map.of("TCP_KEEPIDLE", 60, "TCP_KEEPINTERVAL", 5);
+
+    private static final String HTTP2_PREFACE = "PRI";
+
+    private final Gateway gateway;
+    private final ChannelGroup http1;
+
+    /** @param http1 gets the connections of HTTP/1.1, which gRPC does not close */
+    Protocols(Gateway gateway, ChannelGroup http1) {
+        this.gateway = gateway;
+        this.http1 = http1;
+    }
+
+    /** The first handler of a connection. A {@link TlsGuard#installer} must follow it if the connection is encrypted. */
+    ChannelHandler detector(boolean encrypted) {
+        return encrypted ? new BeforeTls() : new ByFirstBytes();
+    }
+
+    /** Replaces a handler, and all behind it, by those of HTTP/1.1. */
+    private void switchToHttp1(ChannelHandlerContext context) {
+        ChannelPipeline pipeline = context.pipeline();
+        while (!context.equals(pipeline.lastContext())) {
+            pipeline.removeLast();
+        }
+        keepAlive(context.channel().config());
+        gateway.serveHttp1(pipeline);
+        http1.add(context.channel());
+        pipeline.remove(context.handler());
+    }
+
+    /** The options are found by name, because not every system has them, and not every runtime their module. */
+    @SuppressWarnings("unchecked") // Both are integers.
+    private static void keepAlive(ChannelConfig config) {
+        config.setOption(ChannelOption.SO_KEEPALIVE, true);
+        for (ChannelOption<?> option : config.getOptions().keySet()) {
+            Integer seconds = KEEP_ALIVE.get(option.name());
+            if (seconds != null) {
+                config.setOption((ChannelOption<Integer>) option, seconds);
+            }
+        }
+    }
+
+    /** Holds gRPC back until the client has spoken, because it would greet every client with frames of HTTP/2. */
+    private final class ByFirstBytes extends ByteToMessageDecoder {
+        private @Nullable ChannelHandler grpc;
+        private @Nullable Future<?> timeout;
+
+        @Override
+        public void handlerAdded(ChannelHandlerContext context) {
+            // This is gRPC's initializer, which would run next.
+            grpc = context.pipeline().removeLast();
+            timeout = context.executor().schedule(() -> context.close(), HANDSHAKE_SECONDS, TimeUnit.SECONDS);
+        }
+
+        @Override
+        protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
+            if (in.readableBytes() < HTTP2_PREFACE.length()) {
+                return;
+            }
+            if (in.toString(in.readerIndex(), HTTP2_PREFACE.length(), StandardCharsets.US_ASCII)
+                    .equals(HTTP2_PREFACE)) {
+                context.pipeline()
+                        .addLast(new Admission(), Objects.requireNonNull(grpc))
+                        .remove(this);
+            } else {
+                switchToHttp1(context);
+            }
+        }
+
+        @Override
+        protected void handlerRemoved0(ChannelHandlerContext context) {
+            Objects.requireNonNull(timeout).cancel(false);
+        }
+
+        @Override
+        public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+            var unused = context.close();
+        }
+    }
+
+    /** Waits until gRPC has added its handler for TLS, and that has got its guard. */
+    private final class BeforeTls extends ChannelInboundHandlerAdapter {
+        @Override
+        public void channelActive(ChannelHandlerContext context) {
+            context.fireChannelActive();
+            ChannelHandlerContext guard = context.pipeline().context(TlsGuard.class);
+            if (guard == null) {
+                // The credentials are not those of TLS.
+                context.pipeline().replace(this, null, new Admission());
+            } else {
+                // One read may have both the end of the handshake and the first frames.
+                context.pipeline().addAfter(guard.name(), null, new Admission()).remove(this);
+            }
+        }
+    }
+
+    /** Passes gRPC's handler of a connection to the gateway, just before it gets its first bytes, unless TLS rules HTTP/2 out. */
+    private final class Admission extends ChannelInboundHandlerAdapter {
+        @Override
+        public void userEventTriggered(ChannelHandlerContext context, Object event) {
+            if (event instanceof SslHandshakeCompletionEvent handshake && handshake.isSuccess()) {
+                String protocol = context.pipeline().get(SslHandler.class).applicationProtocol();
+                if (protocol == null || protocol.startsWith("http/")) {
+                    switchToHttp1(context);
+                    return;
+                }
+            }
+            context.fireUserEventTriggered(event);
+        }
+
+        @Override
+        public void channelRead(ChannelHandlerContext context, Object message) {
+            Http2ConnectionHandler connection = context.pipeline().get(Http2ConnectionHandler.class);
+            if (connection != null) {
+                gateway.serveHttp2(connection);
+                context.pipeline().remove(this);
+            }
+            context.fireChannelRead(message);
+        }
+    }
+}

@@ -1,0 +1,50 @@
+package dev.coracle.etcd.internal.service;
+
+import com.google.protobuf.ByteString;
+import dev.coracle.codec.CodecException;
+import dev.coracle.etcd.internal.call.Call;
+import dev.coracle.etcd.internal.call.Methods;
+import dev.coracle.etcd.internal.call.StreamHandler;
+import dev.coracle.etcd.internal.wire.Parser;
+import dev.coracle.etcd.internal.wire.Parsers;
+import dev.coracle.etcd.internal.wire.Response;
+import io.grpc.Status;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * gRPC's health service. As in etcd, it knows only the empty name, and that is serving while the port is open: a member without a
+ * leader still answers serializable reads, and restarting it would not help.
+ */
+public final class HealthService {
+    private static final String NAME = "grpc.health.v1.Health/";
+    private static final Parser<ByteString> SERVICE = Parsers.bytes("HealthCheckRequest", "service");
+    private static final int SERVING = 1;
+    private static final int SERVICE_UNKNOWN = 3;
+
+    private HealthService() {}
+
+    public static void addTo(Methods methods) {
+        methods.unary(NAME + "Check", SERVICE, (service, call) -> {
+            if (!service.isEmpty()) {
+                throw Status.NOT_FOUND.withDescription("unknown service").asRuntimeException();
+            }
+            return CompletableFuture.completedFuture(status(service));
+        });
+        methods.stream(NAME + "Watch", Watch::new);
+    }
+
+    private static Response status(ByteString service) {
+        return Response.of(out -> out.int64(1, service.isEmpty() ? SERVING : SERVICE_UNKNOWN));
+    }
+
+    /** Sends the status once, and stays open until the server closes. */
+    private record Watch(Call call) implements StreamHandler {
+        @Override
+        public void onRequest(byte[] request) throws CodecException {
+            call.send(status(SERVICE.parse(request)));
+        }
+
+        @Override
+        public void onReady() {}
+    }
+}
