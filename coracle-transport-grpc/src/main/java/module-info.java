@@ -1,5 +1,5 @@
 /** Messages, snapshots and requests between our own nodes, and raftify's service, over gRPC. */
-@SuppressWarnings("module") // dev.coracle.etcd is built later, so the compiler cannot find it
+@SuppressWarnings("module") // The modules that get exports are built later, so the compiler cannot find them
 module dev.coracle.transport.grpc {
     requires transitive dev.coracle.node;
     requires transitive dev.coracle.codec;
@@ -17,6 +17,10 @@ module dev.coracle.transport.grpc {
     requires static transitive org.jspecify;
 
     exports dev.coracle.transport.grpc;
+    exports dev.coracle.transport.grpc.internal.bundles to
+            dev.coracle.testkit;
+    exports dev.coracle.transport.grpc.internal.wire to
+            dev.coracle.testkit;
     exports dev.coracle.transport.grpc.internal.port to
             dev.coracle.etcd;
     exports dev.coracle.transport.grpc.internal.support to

@@ -90,6 +90,7 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
                         "support",
                         "tls",
                         "wire",
+                        "bundles",
                         "frames",
                         "dial",
                         "port",
@@ -99,7 +100,7 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
                         "snapshots",
                         "raftify",
                         "server"),
-                List.of(root + ".etcd"));
+                List.of(root + ".etcd", root + ".testkit"));
     }
 
     static PackageOrder ofEtcd(String root) {

@@ -23,6 +23,9 @@ public interface CallHandler {
             answer(response);
         }
 
+        /** Says that the answer may take long, so that other requests of the same caller need not wait for it. */
+        default void waits() {}
+
         /** Refuses: nothing was done. The text is told to the caller, as {@link CallException.Kind#REFUSED}. */
         void refuse(String text);
 

@@ -106,7 +106,16 @@ public final class GrpcClient implements AutoCloseable {
      * @param clusterId the cluster for which the request is meant, or 0 for any
      */
     public CompletableFuture<byte[]> call(long clusterId, String address, int kind, byte[] request, Duration timeout) {
-        return calls.call(clusterId, address, kind, request, timeout);
+        return calls.call(clusterId, address, kind, request, timeout, false);
+    }
+
+    /**
+     * Like {@link #call(long, String, int, byte[], Duration)}, for a request that is usually answered quickly and often comes
+     * with many others. While two bundles of such requests have no reply, it waits for up to 20 ms and then travels in the next.
+     */
+    public CompletableFuture<byte[]> callInBundle(
+            long clusterId, String address, int kind, byte[] request, Duration timeout) {
+        return calls.call(clusterId, address, kind, request, timeout, true);
     }
 
     /**

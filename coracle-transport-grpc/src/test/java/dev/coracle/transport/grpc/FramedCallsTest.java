@@ -28,8 +28,13 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The framework's own requests between nodes and clients that know each other: without gRPC, many in a frame. */
+@ParameterizedClass(name = "in bundles: {0}")
+@ValueSource(booleans = {false, true})
 class FramedCallsTest {
     private static final Duration LONG = Duration.ofSeconds(RecordingInbound.PATIENCE_SECONDS);
     private static final int ECHO = 0;
@@ -42,6 +47,9 @@ class FramedCallsTest {
     private static final int BLOCK = 7;
     private static final int MAX_FRAME_BYTES = 128 << 10;
     private static final int MAX_CALLS = 500;
+
+    @Parameter
+    boolean inBundles;
 
     private final List<AutoCloseable> opened = new ArrayList<>();
     private final BlockingQueue<CallHandler.Responder> waiting = new LinkedBlockingQueue<>();
@@ -95,6 +103,13 @@ class FramedCallsTest {
         }
     }
 
+    private CompletableFuture<byte[]> call(
+            GrpcClient client, String address, int kind, byte[] request, Duration timeout) {
+        return inBundles
+                ? client.callInBundle(GrpcTransportTest.CLUSTER, address, kind, request, timeout)
+                : client.call(address, kind, request, timeout);
+    }
+
     private static byte[] bytes(String text) {
         return text.getBytes(StandardCharsets.UTF_8);
     }
@@ -110,7 +125,7 @@ class FramedCallsTest {
             threads.add(new Thread(() -> {
                 for (int i = first; i < 400; i += 4) {
                     // Some are longer than a frame that has several.
-                    calls.put(i, client.call(address, ECHO, new byte[i * (i % 40 == 0 ? 60 : 3)], LONG));
+                    calls.put(i, call(client, address, ECHO, new byte[i * (i % 40 == 0 ? 60 : 3)], LONG));
                 }
             }));
         }
@@ -125,15 +140,51 @@ class FramedCallsTest {
     }
 
     @Test
+    void theRequestsOfOneThreadAreHandledInOrder() throws Exception {
+        String address = node("127.0.0.1:0").boundAddress();
+        GrpcClient client = client(address);
+        List<CompletableFuture<byte[]>> calls = new ArrayList<>();
+        for (int i = 0; i < MAX_CALLS; i++) {
+            calls.add(call(client, address, WAIT, new byte[1_000], LONG));
+        }
+        for (int i = 0; i < MAX_CALLS; i++) {
+            RecordingInbound.next(waiting).answer(bytes("" + i));
+        }
+        for (int i = 0; i < MAX_CALLS; i++) {
+            assertThat(calls.get(i).get()).isEqualTo(bytes("" + i));
+        }
+    }
+
+    @Test
+    void aRequestThatIsRefusedOrThrowsFailsAlone() throws Exception {
+        String address = node("127.0.0.1:0").boundAddress();
+        GrpcClient client = client(address);
+        List<CompletableFuture<byte[]>> calls = new ArrayList<>();
+        Burst.run(2, () -> {
+            for (int kind : new int[] {ECHO, REFUSE, THROW, ECHO}) {
+                calls.add(call(client, address, kind, bytes("x"), LONG));
+            }
+            calls.add(client.callInBundle(GrpcTransportTest.CLUSTER + 1, address, ECHO, bytes("x"), LONG));
+            calls.add(call(client, address, ECHO, bytes("x"), LONG));
+        });
+        assertFails(calls.get(1), CallException.Kind.REFUSED, "not now");
+        assertFails(calls.get(2), CallException.Kind.UNREACHABLE, "thrown on purpose");
+        assertFails(calls.get(4), CallException.Kind.REFUSED, "cluster").matches(CallException::isOtherCluster);
+        for (int i : new int[] {0, 3, 5}) {
+            assertThat(calls.get(i).get()).isEqualTo(bytes("x"));
+        }
+    }
+
+    @Test
     void aFailureSaysTheSameAsByGrpc() throws Exception {
         String address = node("127.0.0.1:0").boundAddress();
         GrpcClient client = client(address);
-        assertFails(client.call(address, REFUSE, bytes("x"), LONG), CallException.Kind.REFUSED, "not now")
+        assertFails(call(client, address, REFUSE, bytes("x"), LONG), CallException.Kind.REFUSED, "not now")
                 .matches(failure -> !failure.mayHaveArrived());
-        assertFails(client.call(address, THROW, bytes("x"), LONG), CallException.Kind.UNREACHABLE, "thrown on purpose")
+        assertFails(call(client, address, THROW, bytes("x"), LONG), CallException.Kind.UNREACHABLE, "thrown on purpose")
                 .matches(CallException::mayHaveArrived);
         assertFails(
-                        client.call(address, ANSWER_TOO_MUCH, bytes("x"), LONG),
+                        call(client, address, ANSWER_TOO_MUCH, bytes("x"), LONG),
                         CallException.Kind.UNREACHABLE,
                         "is more than the limit of")
                 .matches(CallException::mayHaveArrived);
@@ -149,9 +200,9 @@ class FramedCallsTest {
                 .build());
         opened.add(caller);
         untilFramed(caller.client(), address);
-        CompletableFuture<byte[]> other = caller.call(address, WAIT, bytes("x"), LONG);
+        CompletableFuture<byte[]> other = call(caller.client(), address, WAIT, bytes("x"), LONG);
         assertFails(
-                        caller.call(address, ANSWER_MUCH, bytes("x"), LONG),
+                        call(caller.client(), address, ANSWER_MUCH, bytes("x"), LONG),
                         CallException.Kind.UNREACHABLE,
                         "exceeds the caller's limit of 65536")
                 .matches(CallException::mayHaveArrived);
@@ -165,7 +216,7 @@ class FramedCallsTest {
         GrpcClient client = client(address);
         List<CompletableFuture<byte[]>> calls = new ArrayList<>();
         for (int i = 0; i < 2 * MAX_CALLS; i++) {
-            calls.add(client.call(address, WAIT, bytes("x"), LONG));
+            calls.add(call(client, address, WAIT, bytes("x"), LONG));
         }
         CompletableFuture<?>[] all = calls.toArray(new CompletableFuture<?>[0]);
         assertThat(CompletableFuture.anyOf(all)).as("one is refused").failsWithin(LONG);
@@ -181,16 +232,16 @@ class FramedCallsTest {
                         .matches(failure -> !failure.mayHaveArrived());
             }
         }
-        assertThat(client.call(address, ECHO, bytes("z"), LONG).get()).isEqualTo(bytes("z"));
+        assertThat(call(client, address, ECHO, bytes("z"), LONG).get()).isEqualTo(bytes("z"));
     }
 
     @Test
     void aRequestWithoutAnAnswerEndsAtItsDeadlineAndAnotherConnectionIsOpened() throws Exception {
         String address = node("127.0.0.1:0").boundAddress();
         GrpcClient client = client(address);
-        CompletableFuture<byte[]> other = client.call(address, WAIT, bytes("x"), LONG);
+        CompletableFuture<byte[]> other = call(client, address, WAIT, bytes("x"), LONG);
         assertFails(
-                        client.call(address, FORGET, bytes("x"), Duration.ofMillis(50)),
+                        call(client, address, FORGET, bytes("x"), Duration.ofMillis(50)),
                         CallException.Kind.DEADLINE,
                         ": no answer in time")
                 .matches(CallException::mayHaveArrived);
@@ -203,10 +254,10 @@ class FramedCallsTest {
     void requestsOnOneConnectionEndEachAtItsOwnDeadline() throws Exception {
         String address = node("127.0.0.1:0").boundAddress();
         GrpcClient client = client(address);
-        CompletableFuture<byte[]> patient = client.call(address, WAIT, bytes("x"), Duration.ofNanos(Long.MAX_VALUE));
+        CompletableFuture<byte[]> patient = call(client, address, WAIT, bytes("x"), Duration.ofNanos(Long.MAX_VALUE));
         List<CompletableFuture<byte[]>> hasty = new ArrayList<>();
         for (int millis : new int[] {1_100, 40, 0, 41, 200}) {
-            hasty.add(client.call(address, FORGET, bytes("x"), Duration.ofMillis(millis)));
+            hasty.add(call(client, address, FORGET, bytes("x"), Duration.ofMillis(millis)));
         }
         for (CompletableFuture<byte[]> call : hasty) {
             assertFails(call, CallException.Kind.DEADLINE, ": no answer in time");
@@ -224,10 +275,10 @@ class FramedCallsTest {
         opened.add(caller);
         untilFramed(caller.client(), address);
         for (int i = 0; i < 10; i++) {
-            assertThat(caller.call(address, FORGET, bytes("x"), LONG).cancel(false))
+            assertThat(call(caller.client(), address, FORGET, bytes("x"), LONG).cancel(false))
                     .isTrue();
         }
-        assertThat(caller.call(address, ECHO, bytes("x"), LONG).get()).isEqualTo(bytes("x"));
+        assertThat(call(caller.client(), address, ECHO, bytes("x"), LONG).get()).isEqualTo(bytes("x"));
     }
 
     @Test
@@ -236,8 +287,8 @@ class FramedCallsTest {
         GrpcClient client = client(address);
         List<CompletableFuture<byte[]>> calls = new ArrayList<>();
         Burst.run(2, () -> {
-            calls.add(client.call(address, ECHO, bytes("x"), LONG));
-            calls.add(client.call(address, BLOCK, bytes("y"), LONG));
+            calls.add(call(client, address, ECHO, bytes("x"), LONG));
+            calls.add(call(client, address, BLOCK, bytes("y"), LONG));
         });
         assertThat(calls.get(0).get()).isEqualTo(bytes("x"));
         unblocked.complete(bytes("z"));
@@ -249,7 +300,7 @@ class FramedCallsTest {
         GrpcTransport node = node("127.0.0.1:0");
         String address = node.boundAddress();
         GrpcClient client = client(address);
-        CompletableFuture<byte[]> call = client.call(address, WAIT, bytes("x"), LONG);
+        CompletableFuture<byte[]> call = call(client, address, WAIT, bytes("x"), LONG);
         RecordingInbound.next(waiting);
         node.close();
         assertFails(call, CallException.Kind.UNREACHABLE, address).matches(CallException::mayHaveArrived);
@@ -261,11 +312,11 @@ class FramedCallsTest {
     void aClientThatIsClosedBreaksItsRequestsOffAndTakesNoMore() throws Exception {
         String address = node("127.0.0.1:0").boundAddress();
         GrpcClient client = client(address);
-        CompletableFuture<byte[]> call = client.call(address, WAIT, bytes("x"), LONG);
+        CompletableFuture<byte[]> call = call(client, address, WAIT, bytes("x"), LONG);
         RecordingInbound.next(waiting);
         client.close();
         assertFails(call, CallException.Kind.UNREACHABLE, address).matches(CallException::mayHaveArrived);
-        assertFails(client.call(address, ECHO, bytes("x"), LONG), CallException.Kind.UNREACHABLE, address)
+        assertFails(call(client, address, ECHO, bytes("x"), LONG), CallException.Kind.UNREACHABLE, address)
                 .matches(failure -> !failure.mayHaveArrived());
     }
 
@@ -273,10 +324,10 @@ class FramedCallsTest {
     void aClientThatIsClosedBreaksOffWhatAnEarlierConnectionHas() throws Exception {
         String address = node("127.0.0.1:0").boundAddress();
         GrpcClient client = client(address);
-        CompletableFuture<byte[]> call = client.call(address, WAIT, bytes("x"), LONG);
+        CompletableFuture<byte[]> call = call(client, address, WAIT, bytes("x"), LONG);
         RecordingInbound.next(waiting);
         assertFails(
-                client.call(address, FORGET, bytes("x"), Duration.ofMillis(50)),
+                call(client, address, FORGET, bytes("x"), Duration.ofMillis(50)),
                 CallException.Kind.DEADLINE,
                 ": no answer in time");
         untilFramed(client, address);
@@ -291,7 +342,7 @@ class FramedCallsTest {
         GrpcClient client = GrpcClient.open(GrpcTransportTest.CLUSTER, InsecureChannelCredentials.create());
         opened.add(client);
         for (int i = 0; i < 50; i++) {
-            assertThat(client.call(line.address(), ECHO, bytes("x"), LONG).get())
+            assertThat(call(client, line.address(), ECHO, bytes("x"), LONG).get())
                     .isEqualTo(bytes("x"));
         }
         assertThat(client.calls.usesFrames(line.address())).isFalse();
@@ -303,15 +354,18 @@ class FramedCallsTest {
         Mutations mutations = new Mutations("requests in frames", 20_261_224);
         String address = node("127.0.0.1:0").boundAddress();
         GrpcClient client = client(address);
-        byte[] request =
-                CallRequest.CODEC.encode(new CallRequest(GrpcTransportTest.CLUSTER, 0, ECHO, Bytes.of(bytes("hello"))));
+        CallRequest hello = new CallRequest(GrpcTransportTest.CLUSTER, 0, ECHO, Bytes.of(bytes("hello")));
+        byte[] request = CallRequest.CODEC.encode(hello);
         byte[] sound = FrameConnectionTest.conversation(
                 FrameConnection.CALLS,
                 CallPart.CODEC.encode(List.of(CallPart.request(1 << 20, new byte[0]))),
-                CallPart.CODEC.encode(List.of(CallPart.request(1, request), CallPart.request(2, request))),
+                CallPart.CODEC.encode(
+                        inBundles
+                                ? List.of(CallPart.bundle(1024, List.of(hello, hello)))
+                                : List.of(CallPart.request(1, request), CallPart.request(2, request))),
                 CallPart.CODEC.encode(List.of(CallPart.request(3, request))));
         HostPort target = HostPort.parse(address, "address");
-        for (int round = 0; round < 300; round++) {
+        for (int round = 0; round < 150; round++) {
             try (Socket socket = new Socket(target.host(), target.port())) {
                 socket.setSoTimeout(20_000);
                 socket.getOutputStream().write(mutations.mutated(sound));
@@ -321,7 +375,7 @@ class FramedCallsTest {
                 // An end, too.
             }
         }
-        assertThat(client.call(address, ECHO, bytes("x"), LONG).get()).isEqualTo(bytes("x"));
+        assertThat(call(client, address, ECHO, bytes("x"), LONG).get()).isEqualTo(bytes("x"));
         assertThat(client.calls.usesFrames(address)).isTrue();
     }
 }

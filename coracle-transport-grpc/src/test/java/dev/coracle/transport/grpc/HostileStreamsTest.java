@@ -21,6 +21,7 @@ import dev.coracle.raft.Bytes;
 import dev.coracle.raft.Message;
 import dev.coracle.transport.grpc.internal.raftify.RaftServiceMethods;
 import dev.coracle.transport.grpc.internal.wire.Batch;
+import dev.coracle.transport.grpc.internal.wire.Bundle;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
 import dev.coracle.transport.grpc.internal.wire.CallRequest;
 import dev.coracle.transport.grpc.internal.wire.GrpcMethods;
@@ -92,6 +93,8 @@ class HostileStreamsTest {
         mutate(mutations, HandshakeReply.CODEC, new HandshakeReply(Verdict.refused(RefusalCode.CLUSTER, "no"), 7));
         mutate(mutations, SnapshotReply.CODEC, new SnapshotReply(new HandshakeReply(Verdict.ACCEPTED, 7), 3, 4));
         mutate(mutations, CallRequest.CODEC, new CallRequest(CLUSTER, 2, 3, Bytes.of(DATA)));
+        CallRequest request = new CallRequest(CLUSTER, 2, 3, Bytes.of(DATA), "store");
+        mutate(mutations, Bundle.CODEC, List.of(request, request, new CallRequest(CLUSTER + 1, 2, 4, Bytes.EMPTY)));
         mutate(
                 mutations,
                 CallPart.CODEC,

@@ -3,6 +3,7 @@ package dev.coracle.transport.grpc.internal.calls;
 import dev.coracle.codec.CodecException;
 import dev.coracle.raft.Bytes;
 import dev.coracle.transport.grpc.CallException;
+import dev.coracle.transport.grpc.internal.bundles.OutgoingCalls;
 import dev.coracle.transport.grpc.internal.dial.Dialer;
 import dev.coracle.transport.grpc.internal.support.CallerThreads;
 import dev.coracle.transport.grpc.internal.support.Libraries;
@@ -60,31 +61,29 @@ public final class CallClient {
         this.maxCalls = maxCalls;
     }
 
-    /** Sends a {@link CallRequest}. The future fails with a {@link CallException}, at the timeout at the latest. */
-    public CompletableFuture<byte[]> call(long clusterId, String address, int kind, byte[] request, Duration timeout) {
+    /**
+     * Sends a {@link CallRequest}. The future fails with a {@link CallException}, at the timeout at the latest.
+     *
+     * @param inBundle whether the request may wait briefly to share a bundle with others
+     */
+    public CompletableFuture<byte[]> call(
+            long clusterId, String address, int kind, byte[] request, Duration timeout, boolean inBundle) {
         if (kind < 0) {
             throw new IllegalArgumentException("kind " + kind + " must not be negative");
         }
         CallRequest call = new CallRequest(clusterId, from, kind, Bytes.of(request), clusterKind);
         OutgoingCallStream frames = streams.get(address);
         // A large request would delay the others on the shared connection.
-        if (frames != null && frames.isOpen() && request.length <= CallPart.FRAME_BYTES / 2) {
-            CompletableFuture<byte[]> future = call(frames, address, CallRequest.CODEC.encode(call), timeout);
+        boolean small = request.length <= CallPart.FRAME_BYTES / 2 && OutgoingCalls.maxBytes(call) <= maxRequestBytes;
+        if (frames != null && frames.isOpen() && small) {
+            CallException refusal = admit(address, request.length);
+            CompletableFuture<byte[]> future =
+                    refusal == null ? frames.call(call, timeout, inBundle) : CompletableFuture.failedFuture(refusal);
             if (future != null) {
                 return future;
             }
         }
         return unary(address, GrpcMethods.CALL, Payload.of(CallRequest.CODEC, call), timeout, bytes -> bytes);
-    }
-
-    /** Sends a request in a frame. Returns null if the stream no longer accepts requests. */
-    private @Nullable CompletableFuture<byte[]> call(
-            OutgoingCallStream frames, String address, byte[] request, Duration timeout) {
-        CallException refusal = admit(address, request.length);
-        if (refusal != null) {
-            return CompletableFuture.failedFuture(refusal);
-        }
-        return frames.call(request, timeout);
     }
 
     /** Counts a request as pending and returns null, or returns the reason for refusing it. */

@@ -12,6 +12,7 @@ import dev.coracle.transport.grpc.internal.wire.Payload;
 import dev.coracle.transport.grpc.internal.wire.Statuses;
 import io.grpc.Status;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
 /** Checks the cluster and the caller of a {@link CallRequest}, and passes it to the {@link CallHandler}. */
 public final class CallService implements RequestDispatcher.Handler {
@@ -28,26 +29,47 @@ public final class CallService implements RequestDispatcher.Handler {
     @Override
     public void handle(byte[] bytes, Connection connection, RequestDispatcher.Reply reply) throws CodecException {
         CallRequest request = CallRequest.CODEC.decode(bytes);
+        handlerFor(request, connection).handle(request.payload().array(), connection, reply);
+    }
+
+    /** Checks a request. The result handles its payload, and those of others of the same kind between the same parties. */
+    RequestDispatcher.Handler handlerFor(CallRequest request, Connection connection) {
+        Status refusal;
+        try {
+            refusal = refusal(request, connection);
+        } catch (RuntimeException e) {
+            // The dispatcher reports what a handler throws.
+            return (payload, same, reply) -> {
+                throw e;
+            };
+        }
+        long from = request.from();
+        int kind = request.kind();
+        return (payload, same, reply) -> {
+            if (refusal != null) {
+                reply.refused(refusal);
+            } else if (reply.admit(from != 0, callHandler.isEssential(kind))) {
+                callHandler.handle(from, kind, payload, responder(reply));
+            }
+        };
+    }
+
+    private @Nullable Status refusal(CallRequest request, Connection connection) {
         if (request.clusterId() != 0 && request.clusterId() != clusterId) {
-            reply.refused(Status.FAILED_PRECONDITION.withDescription(
+            return Status.FAILED_PRECONDITION.withDescription(
                     PeerAdmission.mismatch(RefusalCode.CLUSTER, "cluster", clusterId, request.clusterId())
-                            .text()));
-            return;
+                            .text());
         }
         Verdict kind = admission.admitKind(request.clusterKind());
         if (!kind.isAccepted()) {
-            reply.refused(Status.FAILED_PRECONDITION.withDescription(Statuses.OTHER_KIND + kind.text()));
-            return;
+            return Status.FAILED_PRECONDITION.withDescription(Statuses.OTHER_KIND + kind.text());
         }
         Verdict verdict = admission.admitCall(request.from(), request.kind(), connection);
-        if (!verdict.isAccepted()) {
-            reply.refused(Status.PERMISSION_DENIED.withDescription(verdict.text()));
-            return;
-        }
-        if (!reply.admit(request.from() != 0, callHandler.isEssential(request.kind()))) {
-            return;
-        }
-        callHandler.handle(request.from(), request.kind(), request.payload().array(), new CallHandler.Responder() {
+        return verdict.isAccepted() ? null : Status.PERMISSION_DENIED.withDescription(verdict.text());
+    }
+
+    private static CallHandler.Responder responder(RequestDispatcher.Reply reply) {
+        return new CallHandler.Responder() {
             @Override
             public void answer(byte[] response) {
                 reply.done(Payload.of(response));
@@ -59,6 +81,11 @@ public final class CallService implements RequestDispatcher.Handler {
             }
 
             @Override
+            public void waits() {
+                reply.waits();
+            }
+
+            @Override
             public void refuse(String text) {
                 reply.refused(Status.ABORTED.withDescription(text));
             }
@@ -67,6 +94,6 @@ public final class CallService implements RequestDispatcher.Handler {
             public void unknown(String text) {
                 reply.failed(Status.UNKNOWN.withDescription(text));
             }
-        });
+        };
     }
 }

@@ -3,11 +3,15 @@ package dev.coracle.transport.grpc.internal.calls;
 import dev.coracle.codec.CodecException;
 import dev.coracle.node.transport.Burst;
 import dev.coracle.transport.grpc.Connection;
+import dev.coracle.transport.grpc.internal.bundles.BundleReplies;
+import dev.coracle.transport.grpc.internal.bundles.Timers;
 import dev.coracle.transport.grpc.internal.port.AcceptedConnection;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
 import dev.coracle.transport.grpc.internal.support.Scheduler;
 import dev.coracle.transport.grpc.internal.support.Watchdog;
+import dev.coracle.transport.grpc.internal.wire.Bundle;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
+import dev.coracle.transport.grpc.internal.wire.CallRequest;
 import dev.coracle.transport.grpc.internal.wire.Payload;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -19,8 +23,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The server side of a frame connection that carries one caller's requests, many per frame. Each reply is sent as soon
- * as it is ready. The next frame is read only when all requests of the current one have been dispatched and the caller
+ * The server side of a frame connection that carries one caller's requests, many per frame. The replies to a bundle are
+ * sent together, others as soon as they are ready. The next frame is read only when all requests of the current one have been dispatched and the caller
  * keeps up with reading the replies.
  */
 public final class IncomingCallStream extends ServerCall.Listener<byte[]> {
@@ -30,7 +34,9 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> {
     private final Scheduler scheduler;
     private final NetworkThreads threads;
     private final RequestDispatcher dispatcher;
-    private final RequestDispatcher.Handler handler;
+    private final CallService service;
+    private final int maxFrameBytes;
+    private final Timers timers;
     private final ServerCall<byte[], Payload> call;
     private final CallBatcher replies;
 
@@ -45,16 +51,20 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> {
     /** The largest frame that the caller accepts; 0 until its first frame has arrived. */
     private volatile long callerFrameLimit;
 
+    /** @param maxFrameBytes the largest frame that this side accepts */
     public IncomingCallStream(
             Scheduler scheduler,
             NetworkThreads threads,
             RequestDispatcher dispatcher,
-            RequestDispatcher.Handler handler,
+            CallService service,
+            int maxFrameBytes,
             ServerCall<byte[], Payload> call) {
         this.scheduler = scheduler;
         this.threads = threads;
         this.dispatcher = dispatcher;
-        this.handler = handler;
+        this.service = service;
+        this.maxFrameBytes = maxFrameBytes;
+        timers = new NetworkTimers(threads);
         this.call = call;
         // A closed connection counts as writable: it discards the replies, which releases their memory.
         replies = new CallBatcher(threads.control, () -> call.isReady() || call.isCancelled(), this::send);
@@ -77,42 +87,65 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> {
     @Override
     public void onMessage(byte[] frame) {
         idle.progressed();
-        List<CallPart> parts;
         try {
-            parts = CallPart.CODEC.decode(frame);
+            List<CallPart> parts = CallPart.CODEC.decode(frame);
+            if (callerFrameLimit == 0) {
+                greet(parts);
+            } else if (parts.size() == 1 && parts.get(0).isBundle()) {
+                long firstNumber = parts.get(0).number();
+                List<CallRequest> bundle = Bundle.CODEC.decode(parts.get(0).payload());
+                dispatch(bundle.size(), () -> dispatchBundle(firstNumber, bundle));
+            } else {
+                dispatch(parts.size(), () -> dispatchParts(parts));
+            }
         } catch (CodecException e) {
             call.close(Status.INVALID_ARGUMENT.withDescription(e.getMessage()), new Metadata());
-            return;
-        }
-        if (callerFrameLimit > 0) {
-            threads.handlers.execute(() -> Burst.run(parts.size(), () -> dispatch(parts)));
-        } else if (parts.size() == 1 && parts.get(0).number() > 0) {
-            callerFrameLimit = parts.get(0).number();
-            call.sendMessage(Payload.EMPTY);
-            call.request(1);
-        } else {
-            call.close(
-                    Status.INVALID_ARGUMENT.withDescription("the first frame must state the caller's frame limit"),
-                    new Metadata());
         }
     }
 
-    private void dispatch(List<CallPart> requests) {
-        pending.addAndGet(requests.size());
+    private void greet(List<CallPart> parts) throws CodecException {
+        if (parts.size() != 1 || parts.get(0).number() <= 0) {
+            throw new CodecException("CallParts.part", 0, "the first frame must state the caller's frame limit");
+        }
+        callerFrameLimit = parts.get(0).number();
+        call.sendMessage(Payload.of(
+                CallPart.CODEC, parts.get(0).isBundle() ? List.of(CallPart.greeting(maxFrameBytes)) : List.of()));
+        call.request(1);
+    }
+
+    private void dispatch(int requests, Runnable handleAll) {
+        pending.addAndGet(requests);
+        threads.handlers.execute(() -> Burst.run(requests, () -> {
+            handleAll.run();
+            paused.set(true);
+            requestNextFrame();
+        }));
+    }
+
+    private void dispatchParts(List<CallPart> requests) {
         Connection connection = AcceptedConnection.describe(call.getAttributes());
         AcceptedConnection caller = call.getAttributes().get(AcceptedConnection.KEY);
         for (CallPart request : requests) {
-            // The callback must not keep the payload in memory.
-            long number = request.number();
-            dispatcher.handle(
-                    request.payload(),
-                    connection,
-                    caller,
-                    handler,
-                    (status, response, refused, release) -> reply(number, status, response, refused, release));
+            dispatcher.handle(request.payload(), connection, caller, service, new PartOutcome(request.number(), null));
         }
-        paused.set(true);
-        requestNextFrame();
+    }
+
+    private void dispatchBundle(long firstNumber, List<CallRequest> requests) {
+        Connection connection = AcceptedConnection.describe(call.getAttributes());
+        AcceptedConnection caller = call.getAttributes().get(AcceptedConnection.KEY);
+        BundleReplies bundle =
+                new BundleReplies(firstNumber, requests.size(), timers, parts -> replies.send(parts, true));
+        CallRequest checked = null;
+        RequestDispatcher.Handler handler = service;
+        long number = firstNumber;
+        for (CallRequest request : requests) {
+            if (checked == null || request.kind() != checked.kind() || !request.hasSameParties(checked)) {
+                checked = request;
+                handler = service.handlerFor(request, connection);
+            }
+            dispatcher.handle(
+                    request.payload().array(), connection, caller, handler, new PartOutcome(number++, bundle));
+        }
     }
 
     private void send(List<CallPart> frame) {
@@ -130,16 +163,39 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> {
         }
     }
 
-    private void reply(long number, Status status, @Nullable Payload response, boolean refused, Runnable release) {
-        boolean last = pending.decrementAndGet() == 0;
-        CallPart reply =
-                CallPart.reply(number, status, refused, response == null ? null : response.toByteArray(), release);
-        if (reply.maxBytes() > callerFrameLimit) {
-            Status tooLong = Status.UNKNOWN.withDescription("the reply of " + reply.payload().length
-                    + " bytes exceeds the caller's limit of " + callerFrameLimit);
-            reply = CallPart.reply(number, tooLong, false, null, release);
+    /** Turns a request's outcome into a part of a frame. */
+    private final class PartOutcome implements RequestDispatcher.Outcome {
+        private final long number;
+        private final @Nullable BundleReplies bundle;
+
+        PartOutcome(long number, @Nullable BundleReplies bundle) {
+            this.number = number;
+            this.bundle = bundle;
         }
-        replies.send(reply, last);
+
+        @Override
+        public void ended(Status status, @Nullable Payload response, boolean refused, Runnable release) {
+            boolean last = pending.decrementAndGet() == 0;
+            CallPart reply =
+                    CallPart.reply(number, status, refused, response == null ? null : response.toByteArray(), release);
+            if (reply.maxBytes() > callerFrameLimit) {
+                Status tooLong = Status.UNKNOWN.withDescription("the reply of " + reply.payload().length
+                        + " bytes exceeds the caller's limit of " + callerFrameLimit);
+                reply = CallPart.reply(number, tooLong, false, null, release);
+            }
+            if (bundle == null) {
+                replies.send(List.of(reply), last);
+            } else {
+                bundle.add(reply);
+            }
+        }
+
+        @Override
+        public void waits() {
+            if (bundle != null) {
+                bundle.waits(number);
+            }
+        }
     }
 
     @Override

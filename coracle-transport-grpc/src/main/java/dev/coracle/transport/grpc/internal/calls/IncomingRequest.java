@@ -130,9 +130,15 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
             if (ended.get()) {
                 account.ended(this);
             }
+            waits();
         } else if (!maybeSend(response, account)) {
             refuse();
         }
+    }
+
+    @Override
+    public void waits() {
+        outcome.waits();
     }
 
     /** The account to charge for a reply, or null if the reply is not counted. */

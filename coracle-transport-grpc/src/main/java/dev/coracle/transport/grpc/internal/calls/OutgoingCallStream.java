@@ -2,13 +2,14 @@ package dev.coracle.transport.grpc.internal.calls;
 
 import dev.coracle.codec.CodecException;
 import dev.coracle.node.transport.Burst;
-import dev.coracle.transport.grpc.CallException;
+import dev.coracle.transport.grpc.internal.bundles.OutgoingCalls;
 import dev.coracle.transport.grpc.internal.dial.Dialer;
 import dev.coracle.transport.grpc.internal.frames.FrameConnection;
 import dev.coracle.transport.grpc.internal.frames.FramedClientCall;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
 import dev.coracle.transport.grpc.internal.support.Watchdog;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
+import dev.coracle.transport.grpc.internal.wire.CallRequest;
 import dev.coracle.transport.grpc.internal.wire.Payload;
 import dev.coracle.transport.grpc.internal.wire.Statuses;
 import io.grpc.ClientCall;
@@ -16,7 +17,6 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import java.net.SocketAddress;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * The client side of a frame connection that carries requests to one node, many per frame. The client keeps using gRPC
  * until the node has acknowledged the stream. A stream that failed or became idle is never reused.
  */
-final class OutgoingCallStream extends ClientCall.Listener<byte[]> {
+final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements OutgoingCalls.Link {
     /** The delay before a new stream is tried, if the node did not accept this one. */
     private static final long RETRY_SECONDS = 10;
 
@@ -44,18 +44,12 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> {
     private final NetworkThreads threads;
     private final Dialer dialer;
     private final long generation;
-    private final String address;
     private final FramedClientCall call;
     private final int maxFrameBytes;
-    private final CallBatcher requests;
-    private final PendingCalls pending;
+    private final Runnable onCallEnded;
+    private final OutgoingCalls calls;
+
     private volatile State state = State.OPENING;
-
-    /** Lets a timeout distinguish a slow request from a silent connection. */
-    private volatile long receivedFrames;
-
-    /** Whether the last frame had several replies, whose callers are likely to come back together. */
-    private volatile boolean batched;
 
     /** Whether a new stream may replace this one. */
     private volatile boolean replaceable;
@@ -77,14 +71,10 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> {
         this.threads = threads;
         this.dialer = dialer;
         generation = dialer.generation();
-        this.address = address;
         this.maxFrameBytes = CallBatcher.frameLimit(maxFrameBytes);
         call = dialer.newFramedCall(remote, address, FrameConnection.CALLS, this.maxFrameBytes, Runnable::run);
-        requests = new CallBatcher(threads.control, call::isReady, this::send);
-        pending = new PendingCalls(threads, this::expire, () -> {
-            onCallEnded.run();
-            endIfUnused();
-        });
+        this.onCallEnded = onCallEnded;
+        calls = new OutgoingCalls(address, this, new NetworkTimers(threads));
         idle = new Watchdog(threads.timer, MAX_IDLE, this::retire);
     }
 
@@ -92,11 +82,14 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> {
     void begin() {
         call.start(this, new Metadata());
         call.request(1);
-        call.sendMessage(Payload.of(CallPart.CODEC, List.of(CallPart.request(maxFrameBytes, new byte[0]))));
+        call.sendMessage(Payload.of(CallPart.CODEC, List.of(CallPart.greeting(maxFrameBytes))));
     }
 
     /** Whether new requests are accepted. */
     boolean isOpen() {
+        if (generation != dialer.generation()) {
+            retire();
+        }
         return state == State.OPEN;
     }
 
@@ -108,46 +101,37 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> {
     /**
      * Sends a request. Its future completes on a pool of {@link NetworkThreads}, and may be cancelled.
      *
-     * @return null if this stream no longer accepts requests
+     * @return null if the stream has ended since {@link #isOpen}, and the request was not sent
      */
     @Nullable
-    CompletableFuture<byte[]> call(byte[] request, Duration timeout) {
-        if (generation != dialer.generation()) {
-            retire();
+    CompletableFuture<byte[]> call(CallRequest request, Duration timeout, boolean inBundle) {
+        CompletableFuture<byte[]> reply = calls.add(request, timeout.toNanos(), inBundle);
+        if (reply == null) {
+            onCallEnded.run();
         }
-        // Register before reading the state: a thread that changes the state checks for pending requests afterwards.
-        PendingCalls.Call pendingCall = pending.add(receivedFrames, timeout.toNanos());
-        if (state != State.OPEN) {
-            pendingCall.cancel(false);
-            return null;
-        }
-        requests.send(CallPart.request(pendingCall.number, request), !batched && pending.size() == 1);
-        return pendingCall;
+        return reply;
     }
 
-    private void send(List<CallPart> frame) {
+    @Override
+    public boolean isReady() {
+        return call.isReady();
+    }
+
+    @Override
+    public void send(List<CallPart> frame) {
         idle.progressed();
-        List<CallPart> parts = new ArrayList<>(frame.size());
-        for (CallPart part : frame) {
-            PendingCalls.Call pendingCall = pending.get(part.number());
-            if (pendingCall != null && pendingCall.maybeMarkSent()) {
-                parts.add(part);
-            }
-        }
-        if (!parts.isEmpty()) {
-            call.sendMessage(Payload.of(CallPart.CODEC, parts));
-        }
+        call.sendMessage(Payload.of(CallPart.CODEC, frame));
     }
 
-    private void expire(PendingCalls.Call pendingCall) {
-        if (fail(pendingCall, Status.DEADLINE_EXCEEDED) && receivedFrames == pendingCall.framesBefore) {
-            // Nothing has arrived since the request was made, so the connection may be dead.
-            retire();
-        }
+    @Override
+    public void onCallEnded() {
+        onCallEnded.run();
+        endIfUnused();
     }
 
     /** Stops accepting requests, and closes the connection when none is pending. */
-    private void retire() {
+    @Override
+    public void retire() {
         advanceTo(State.RETIRED);
         replaceable = true;
         endIfUnused();
@@ -159,7 +143,7 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> {
     }
 
     private void endIfUnused() {
-        if (state == State.RETIRED && pending.size() == 0) {
+        if (state == State.RETIRED && calls.maybeClose()) {
             end();
         }
     }
@@ -170,21 +154,9 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> {
         call.cancel(null, null);
     }
 
-    /** Fails a request. Returns false if it was already complete. */
-    private boolean fail(PendingCalls.Call pendingCall, Status status) {
-        return pendingCall.completeExceptionally(
-                Statuses.toException(status, false, pendingCall.mayHaveArrived(), address));
-    }
-
     @Override
-    @SuppressWarnings("NonAtomicVolatileUpdate") // Frames are delivered sequentially.
     public void onMessage(byte[] frame) {
-        receivedFrames++;
         call.request(1);
-        if (state == State.OPENING) {
-            advanceTo(State.OPEN);
-            return;
-        }
         List<CallPart> replies;
         try {
             replies = CallPart.CODEC.decode(frame);
@@ -193,34 +165,21 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> {
             end();
             return;
         }
-        batched = replies.size() > 1;
-        List<Runnable> completions = new ArrayList<>(replies.size());
-        for (CallPart reply : replies) {
-            PendingCalls.Call pendingCall = pending.get(reply.number());
-            if (pendingCall != null) {
-                pendingCall.replied = true;
-                completions.add(() -> complete(reply, pendingCall));
+        if (state == State.OPENING) {
+            if (replies.size() == 1 && replies.get(0).isBundle()) {
+                calls.allowBundles(replies.get(0).number());
             }
+            advanceTo(State.OPEN);
+            return;
         }
-        threads.replies.execute(() -> Burst.run(completions.size(), () -> completions.forEach(Runnable::run)));
-    }
-
-    private void complete(CallPart reply, PendingCalls.Call pendingCall) {
-        if (reply.isOk()) {
-            pendingCall.complete(reply.payload());
-        } else {
-            CallException failure = Statuses.toException(reply.status(), reply.refused(), true, address);
-            if (failure.isOtherCluster()) {
-                // The host name may resolve to another address by now.
-                retire();
-            }
-            pendingCall.completeExceptionally(failure);
-        }
+        Runnable completions = calls.receive(replies);
+        threads.replies.execute(() -> Burst.run(replies.size(), completions));
+        calls.flush();
     }
 
     @Override
     public void onReady() {
-        requests.resume();
+        calls.resume();
     }
 
     @Override
@@ -233,11 +192,6 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> {
         advanceTo(State.ENDED);
         idle.stop();
         // The connection's status says nothing about the outcome of the requests already sent.
-        Status reason = Status.UNAVAILABLE.withDescription(Statuses.text(status));
-        threads.control.execute(() -> pending.forEach(pendingCall -> {
-            if (!pendingCall.replied) {
-                fail(pendingCall, reason);
-            }
-        }));
+        threads.control.execute(() -> calls.failAll(Statuses.text(status)));
     }
 }

@@ -73,6 +73,9 @@ public final class RequestDispatcher {
         /** See {@link CallHandler.Responder#answerOrRepeat}. */
         void doneOrRetry(Payload response, Duration timeout);
 
+        /** See {@link CallHandler.Responder#waits}. */
+        void waits();
+
         /** Reports that the request was not executed. */
         void refused(Status status);
 
@@ -96,6 +99,9 @@ public final class RequestDispatcher {
          * @param release must be run once, when the reply has been written to the socket or discarded
          */
         void ended(Status status, @Nullable Payload response, boolean refused, Runnable release);
+
+        /** Called if the outcome may take long. */
+        default void waits() {}
     }
 
     /** Wraps a handler as a gRPC method that enforces the request size limit. */
@@ -123,12 +129,19 @@ public final class RequestDispatcher {
         int pending = calls.incrementAndGet();
         int size = bytes.length;
         boolean fits = budget.add(size, size);
-        IncomingRequest request =
-                newRequest(limited(handler), connection, caller, pending, (status, response, refused, release) -> {
-                    calls.decrementAndGet();
-                    budget.release(size);
-                    outcome.ended(status, response, refused, release);
-                });
+        IncomingRequest request = newRequest(limited(handler), connection, caller, pending, new Outcome() {
+            @Override
+            public void ended(Status status, @Nullable Payload response, boolean refused, Runnable release) {
+                calls.decrementAndGet();
+                budget.release(size);
+                outcome.ended(status, response, refused, release);
+            }
+
+            @Override
+            public void waits() {
+                outcome.waits();
+            }
+        });
         if (fits && pending <= maxCallsWithReserve) {
             request.handle(bytes);
         } else {

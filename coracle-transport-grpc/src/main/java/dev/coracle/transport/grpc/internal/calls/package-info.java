@@ -2,7 +2,7 @@
  * Requests and their replies, on the client and on the server, over gRPC and over frames.
  *
  * <p>It may use the value types and callback interfaces of the API, and {@code support}, {@code tls}, {@code wire},
- * {@code frames}, {@code dial}, {@code port} and {@code local}.
+ * {@code bundles}, {@code frames}, {@code dial}, {@code port} and {@code local}.
  *
  * <p>This package is internal and not covered by the API's compatibility promise.
  */

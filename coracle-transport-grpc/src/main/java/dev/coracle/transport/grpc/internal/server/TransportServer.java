@@ -92,7 +92,8 @@ public final class TransportServer {
         FramedService requests = new FramedService(
                 FrameConnection.CALLS,
                 CallBatcher.frameLimit(config.maxFrameBytes),
-                call -> new IncomingCallStream(scheduler, threads, dispatcher, calls, call));
+                call -> new IncomingCallStream(
+                        scheduler, threads, dispatcher, calls, CallBatcher.frameLimit(config.maxFrameBytes), call));
         FramedService chunks = new FramedService(
                 FrameConnection.SNAPSHOT,
                 config.maxFrameBytes,

@@ -13,24 +13,31 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A request or a reply that shares a frame with others. A caller's first frame has one part without a payload, whose
- * number is the largest frame that the caller accepts. The node acknowledges it with an empty frame.
+ * number is the largest frame that the caller accepts. If its code is {@link #BUNDLE}, the node acknowledges it with a part of
+ * the same form, and the caller may then send bundles. Otherwise, and in older versions, it does so with an empty frame.
  *
  * @param number matches a reply to its request
- * @param code the gRPC status code of a reply; 0 in a request
+ * @param code the gRPC status code of a reply, or {@link #WAITING}; in a request 0 or {@link #BUNDLE}
  * @param refused whether the node refused the request without executing it
  * @param text the description of a failure
- * @param payload a {@link CallRequest}, or the bytes of the reply
+ * @param payload a {@link CallRequest}, a {@link Bundle}, or the bytes of the reply
  * @param release run when the part has been written to the socket or discarded; not on the wire
  */
 public record CallPart(long number, int code, boolean refused, String text, byte[] payload, Runnable release) {
     /** The size limit of a frame with more than one part. */
     public static final int FRAME_BYTES = 48 << 10;
 
+    /** The code of a part that carries a {@link Bundle}. The replies to its requests are numbered from the part's number up. */
+    public static final int BUNDLE = 1;
+
+    /** The code that says of a bundle's request that its reply will take long. The reply still follows. */
+    public static final int WAITING = 100;
+
     /** The release action of a part whose memory is not counted. */
     public static final Runnable NO_RELEASE = () -> {};
 
     /** An upper bound for the size of a part without its payload and text. */
-    private static final int OVERHEAD_BYTES = 40;
+    public static final int OVERHEAD_BYTES = 40;
 
     /** An upper bound for the number of parts in a frame. */
     private static final int MAX_PARTS = FRAME_BYTES / OVERHEAD_BYTES;
@@ -40,6 +47,19 @@ public record CallPart(long number, int code, boolean refused, String text, byte
 
     public static CallPart request(long number, byte[] payload) {
         return new CallPart(number, 0, false, "", payload, NO_RELEASE);
+    }
+
+    public static CallPart bundle(long number, List<CallRequest> requests) {
+        return new CallPart(number, BUNDLE, false, "", Bundle.CODEC.encode(requests), NO_RELEASE);
+    }
+
+    /** The first part of a side that understands bundles. */
+    public static CallPart greeting(int maxFrameBytes) {
+        return bundle(maxFrameBytes, List.of());
+    }
+
+    public static CallPart waiting(long number) {
+        return new CallPart(number, WAITING, false, "", new byte[0], NO_RELEASE);
     }
 
     public static CallPart reply(long number, Status status, boolean refused, byte @Nullable [] payload) {
@@ -60,6 +80,11 @@ public record CallPart(long number, int code, boolean refused, String text, byte
 
     public boolean isOk() {
         return code == Status.Code.OK.value();
+    }
+
+    /** Whether this part of a caller carries a bundle. */
+    public boolean isBundle() {
+        return code == BUNDLE;
     }
 
     public Status status() {

@@ -21,6 +21,11 @@ public record CallRequest(long clusterId, long from, int kind, Bytes payload, St
         this(clusterId, from, kind, payload, "");
     }
 
+    /** Whether both requests come from the same caller, and are meant for the same cluster. */
+    public boolean hasSameParties(CallRequest other) {
+        return clusterId == other.clusterId && from == other.from && clusterKind.equals(other.clusterKind);
+    }
+
     public static final Codec<CallRequest> CODEC = new Codec<>(Presence.IMPLICIT) {
         @Override
         protected void write(CallRequest request, ProtobufWriter out) throws IOException {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.codec.CodecException;
+import dev.coracle.transport.grpc.Admission;
 import dev.coracle.transport.grpc.internal.port.RequestBudget;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
@@ -79,7 +80,8 @@ class IncomingCallStreamTest {
                 threads.timer,
                 threads,
                 new RequestDispatcher(10, 100, 100, true, RequestBudget.PROCESS),
-                (request, from, reply) -> reply.done(Payload.EMPTY),
+                new CallService(1, new Admission() {}, (from, kind, request, reply) -> reply.answer(request)),
+                1 << 20,
                 connection);
         calls.onMessage(frame(1 << 20));
         assertThat(connection.frames).isEqualTo(2);

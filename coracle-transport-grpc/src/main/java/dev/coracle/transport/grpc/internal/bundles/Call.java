@@ -1,0 +1,103 @@
+package dev.coracle.transport.grpc.internal.bundles;
+
+import dev.coracle.transport.grpc.internal.wire.CallPart;
+import dev.coracle.transport.grpc.internal.wire.CallRequest;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A request on a connection, and the future of its reply. Sending it races with failing it: either it is sent, or the caller
+ * learns that it was not sent, never both.
+ */
+final class Call extends CompletableFuture<byte[]> {
+    private static final AtomicIntegerFieldUpdater<Call> STATE =
+            AtomicIntegerFieldUpdater.newUpdater(Call.class, "state");
+
+    private static final int QUEUED = 0;
+    private static final int SENT = 1;
+    private static final int WITHDRAWN = 2;
+    private static final int ENDED = 3;
+
+    final long deadlineNanos;
+
+    /** The number of frames that the connection had received when the request was made. */
+    final long framesBefore;
+
+    /** An upper bound for the request's size in a frame. */
+    final int maxBytes;
+
+    /** Null once it has been sent. Guarded by the lock of the connection's calls, like {@link #replied}. */
+    @Nullable
+    CallRequest request;
+
+    /** Whether the reply has arrived. Until it is delivered, only the deadline may fail the request. */
+    boolean replied;
+
+    private final Consumer<Call> onEnd;
+
+    // Written before the state becomes SENT, and read only by the thread that finds it so.
+    private @Nullable SentCalls frame;
+    private int position;
+
+    /** Goes from {@code QUEUED} to either {@code SENT} or {@code WITHDRAWN}, and from any of these to {@code ENDED}. */
+    private volatile int state;
+
+    /** @param onEnd runs once, before the future completes */
+    Call(CallRequest request, long deadlineNanos, long framesBefore, Consumer<Call> onEnd) {
+        this.request = request;
+        this.deadlineNanos = deadlineNanos;
+        this.framesBefore = framesBefore;
+        this.onEnd = onEnd;
+        maxBytes = maxBytes(request);
+    }
+
+    /** An upper bound for a request's size in a frame, with or without a bundle around it. */
+    static int maxBytes(CallRequest request) {
+        return 2 * CallPart.OVERHEAD_BYTES
+                + 3 * request.clusterKind().length()
+                + request.payload().array().length;
+    }
+
+    /** Called before the request is written. Returns false if it must no longer be sent. */
+    boolean maybeMarkSent(SentCalls sentIn, int at) {
+        frame = sentIn;
+        position = at;
+        return STATE.compareAndSet(this, QUEUED, SENT);
+    }
+
+    /** Called before a failure is reported. Withdraws the request unless it has already been sent. */
+    boolean mayHaveArrived() {
+        STATE.compareAndSet(this, QUEUED, WITHDRAWN);
+        return state != WITHDRAWN;
+    }
+
+    @Override
+    public boolean complete(byte[] reply) {
+        end();
+        return super.complete(reply);
+    }
+
+    @Override
+    public boolean completeExceptionally(Throwable failure) {
+        end();
+        return super.completeExceptionally(failure);
+    }
+
+    @Override
+    public boolean cancel(boolean mayInterruptIfRunning) {
+        end();
+        return super.cancel(mayInterruptIfRunning);
+    }
+
+    private void end() {
+        int before = STATE.getAndSet(this, ENDED);
+        if (before == SENT && frame != null) {
+            frame.remove(position);
+        }
+        if (before != ENDED) {
+            onEnd.accept(this);
+        }
+    }
+}

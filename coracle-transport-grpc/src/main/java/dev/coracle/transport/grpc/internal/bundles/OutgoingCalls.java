@@ -1,0 +1,396 @@
+package dev.coracle.transport.grpc.internal.bundles;
+
+import dev.coracle.node.transport.Burst;
+import dev.coracle.transport.grpc.CallException;
+import dev.coracle.transport.grpc.internal.wire.Bundle;
+import dev.coracle.transport.grpc.internal.wire.CallPart;
+import dev.coracle.transport.grpc.internal.wire.CallRequest;
+import dev.coracle.transport.grpc.internal.wire.Statuses;
+import io.grpc.Status;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The requests of one connection, from the caller's thread to the reply. Each has its own outcome and deadline. Thread-safe;
+ * no future is completed under the lock.
+ *
+ * <p>Commands and queries leave in bundles, in the order in which they were added. While {@link #WINDOW} bundles have no
+ * reply at all, further ones wait and form the next bundle. The leader thus gets few large batches instead of many small ones.
+ * Other requests never wait for the window.
+ */
+public final class OutgoingCalls {
+    /** The connection that carries the requests. */
+    public interface Link {
+        /** Whether it can take a frame. Call {@link OutgoingCalls#resume} when it can again. */
+        boolean isReady();
+
+        /** Writes a frame without blocking. Called by one thread at a time. */
+        void send(List<CallPart> frame);
+
+        /** Called once for each request, before its future completes. */
+        void onCallEnded();
+
+        /** Called when the connection seems to be dead, or leads to another cluster. It should get no new requests. */
+        void retire();
+    }
+
+    /** One bundle can be on its way while the leader commits the other. */
+    static final int WINDOW = 2;
+
+    /** A bundle without a reply leaves the window after this time, so that slow requests do not hold up the others. */
+    static final long OVERDUE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+    private static final int MAX_BUNDLE_BYTES = 256 << 10;
+
+    /** A check of deadlines visits every request, so deadlines that lie close together share one. */
+    private static final long MIN_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
+    /** The timer keeps this object in memory, so it does not wait for distant deadlines. */
+    private static final long MAX_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final String address;
+    private final Link link;
+    private final Timers timers;
+    private final Consumer<Call> onCallEnded;
+    private final Consumer<SentCalls> onFrameEnded = this::forget;
+    private final Burst.Flush flush = this::flush;
+
+    /** The number of requests that have not ended. */
+    private final AtomicInteger size = new AtomicInteger();
+
+    // Guarded by this. Invariant: a request that has not ended is in one of the queues or in a frame of "sent", and a
+    // check
+    // of deadlines is scheduled.
+    private final CallQueue plain = new CallQueue();
+    private final CallQueue bundled = new CallQueue();
+
+    /** By the number of the first request, which is a multiple of {@link Bundle#MAX_REQUESTS}. */
+    private final Map<Long, SentCalls> sent = new LinkedHashMap<>();
+
+    /** The bundles without any reply, oldest first. */
+    private final ArrayDeque<SentCalls> window = new ArrayDeque<>();
+
+    /** 0 unless the node accepts bundles. */
+    private int maxBundleBytes;
+
+    private long lastNumber;
+    private boolean lastWasBundle;
+    private long receivedFrames;
+
+    /** Whether the last frame had several replies, whose callers are likely to come back together. */
+    private boolean batched;
+
+    /** Whether a thread is sending, or has been asked to. */
+    private boolean sending;
+
+    private boolean closed;
+    private boolean awaitsOverdue;
+    private @Nullable DeadlineCheck nextCheck;
+
+    /** @param address names the node in the texts of failures */
+    public OutgoingCalls(String address, Link link, Timers timers) {
+        this.address = address;
+        this.link = link;
+        this.timers = timers;
+        onCallEnded = call -> {
+            size.decrementAndGet();
+            link.onCallEnded();
+        };
+    }
+
+    /** An upper bound for a request's size in a frame. */
+    public static int maxBytes(CallRequest request) {
+        return Call.maxBytes(request);
+    }
+
+    /** Records that the node accepts bundles, in frames up to a size. */
+    public synchronized void allowBundles(long maxFrameBytes) {
+        maxBundleBytes = (int) Math.max(CallPart.FRAME_BYTES, Math.min(maxFrameBytes, MAX_BUNDLE_BYTES));
+    }
+
+    // ---- sending
+
+    /**
+     * Sends a request of at most {@link CallPart#FRAME_BYTES}. The future may be cancelled.
+     *
+     * @param inBundle whether it may wait to share a bundle with others
+     * @return null if the connection has been closed
+     */
+    public @Nullable CompletableFuture<byte[]> add(CallRequest request, long timeoutNanos, boolean inBundle) {
+        long nowNanos = timers.nanoTime();
+        Call call;
+        boolean due;
+        boolean alone;
+        synchronized (this) {
+            if (closed) {
+                return null;
+            }
+            call = new Call(
+                    request, nowNanos + Math.min(timeoutNanos, Long.MAX_VALUE / 4), receivedFrames, onCallEnded);
+            checkBy(call.deadlineNanos, nowNanos);
+            (inBundle && maxBundleBytes > 0 ? bundled : plain).add(call);
+            alone = size.incrementAndGet() == 1 && !batched;
+            due = !sending && nextQueue(nowNanos) != null;
+        }
+        if (due && !Burst.defer(flush)) {
+            // Waking another thread costs time, but lets the requests that are about to follow share the frame.
+            if (alone) {
+                flush();
+            } else {
+                resume();
+            }
+        }
+        return call;
+    }
+
+    /** Has another thread send what may leave now. */
+    public void resume() {
+        if (maybeClaimSending()) {
+            try {
+                timers.execute(this::send);
+            } catch (OutOfMemoryError noThread) {
+                send();
+            }
+        }
+    }
+
+    /** Sends a frame on this thread, unless none may leave or another thread is sending. */
+    public void flush() {
+        if (maybeClaimSending()) {
+            send();
+        }
+    }
+
+    private synchronized boolean maybeClaimSending() {
+        if (sending || nextQueue(timers.nanoTime()) == null) {
+            return false;
+        }
+        sending = true;
+        return true;
+    }
+
+    private void send() {
+        try {
+            sendFrame();
+        } finally {
+            // After an error, the requests of the frame end at their deadlines.
+            synchronized (this) {
+                sending = false;
+            }
+        }
+        resume();
+    }
+
+    private void sendFrame() {
+        SentCalls frame;
+        List<CallRequest> requests;
+        boolean isBundle;
+        synchronized (this) {
+            long nowNanos = timers.nanoTime();
+            CallQueue queue = nextQueue(nowNanos);
+            if (queue == null) {
+                return;
+            }
+            isBundle = queue.equals(bundled);
+            lastWasBundle = isBundle;
+            lastNumber += Bundle.MAX_REQUESTS;
+            frame = new SentCalls(lastNumber, nowNanos, Math.min(queue.size(), Bundle.MAX_REQUESTS), onFrameEnded);
+            sent.put(frame.firstNumber, frame);
+            if (isBundle) {
+                window.add(frame);
+            }
+            requests = frame.fill(queue, isBundle ? maxBundleBytes : CallPart.FRAME_BYTES);
+        }
+        if (!requests.isEmpty()) {
+            link.send(isBundle ? List.of(CallPart.bundle(frame.firstNumber, requests)) : parts(frame, requests));
+        }
+    }
+
+    private static List<CallPart> parts(SentCalls frame, List<CallRequest> requests) {
+        List<CallPart> parts = new ArrayList<>(requests.size());
+        for (CallRequest request : requests) {
+            parts.add(CallPart.request(frame.firstNumber + parts.size(), CallRequest.CODEC.encode(request)));
+        }
+        return parts;
+    }
+
+    /** The queue whose requests may leave now, or null. A full bundle may always leave, since waiting cannot enlarge it. */
+    private @Nullable CallQueue nextQueue(long nowNanos) {
+        if (closed || !link.isReady()) {
+            return null;
+        }
+        boolean full = bundled.size() >= Bundle.MAX_REQUESTS || bundled.bytes() >= maxBundleBytes;
+        boolean bundleDue = bundled.size() > 0 && (full || isWindowOpen(nowNanos));
+        // The queues take turns, so that neither can starve the other.
+        if (plain.size() > 0 && (lastWasBundle || !bundleDue)) {
+            return plain;
+        }
+        return bundleDue ? bundled : null;
+    }
+
+    /** If the window is closed, sees to it that sending resumes when its oldest bundle is overdue. */
+    private boolean isWindowOpen(long nowNanos) {
+        while (window.size() >= WINDOW) {
+            long leftNanos = window.element().sentNanos + OVERDUE_NANOS - nowNanos;
+            if (leftNanos > 0) {
+                if (!awaitsOverdue) {
+                    timers.schedule(this::onOverdue, leftNanos);
+                    awaitsOverdue = true;
+                }
+                return false;
+            }
+            window.remove();
+        }
+        return true;
+    }
+
+    private void onOverdue() {
+        synchronized (this) {
+            awaitsOverdue = false;
+        }
+        flush();
+    }
+
+    private synchronized void forget(SentCalls frame) {
+        sent.remove(frame.firstNumber);
+        window.remove(frame);
+    }
+
+    // ---- replies
+
+    /** Takes a frame of replies. Returns the task that completes their futures, which the callers' code may block. */
+    public Runnable receive(List<CallPart> replies) {
+        @Nullable Call[] calls = new Call[replies.size()];
+        synchronized (this) {
+            receivedFrames++;
+            batched = replies.size() > 1;
+            SentCalls frame = null;
+            for (int i = 0; i < calls.length; i++) {
+                CallPart reply = replies.get(i);
+                long firstNumber = reply.number() - Math.floorMod(reply.number(), Bundle.MAX_REQUESTS);
+                if (frame == null || frame.firstNumber != firstNumber) {
+                    frame = sent.get(firstNumber);
+                    window.remove(frame);
+                }
+                Call call = frame == null || reply.code() == CallPart.WAITING ? null : frame.get(reply.number());
+                if (call != null) {
+                    call.replied = true;
+                    calls[i] = call;
+                }
+            }
+        }
+        return () -> {
+            for (int i = 0; i < calls.length; i++) {
+                Call call = calls[i];
+                if (call != null) {
+                    complete(call, replies.get(i));
+                }
+            }
+        };
+    }
+
+    private void complete(Call call, CallPart reply) {
+        if (reply.isOk()) {
+            call.complete(reply.payload());
+            return;
+        }
+        CallException failure = Statuses.toException(reply.status(), reply.refused(), true, address);
+        if (failure.isOtherCluster()) {
+            // The host name may resolve to another address by now.
+            link.retire();
+        }
+        call.completeExceptionally(failure);
+    }
+
+    // ---- failures
+
+    /** Refuses further requests if there is none at present, and returns whether that is so. */
+    public synchronized boolean maybeClose() {
+        closed |= size.get() == 0;
+        return size.get() == 0;
+    }
+
+    /** Fails the requests that have no reply, because the connection has ended, and refuses further ones. */
+    public void failAll(String reason) {
+        List<Call> unanswered = new ArrayList<>();
+        synchronized (this) {
+            closed = true;
+            forEach(call -> {
+                if (!call.replied) {
+                    unanswered.add(call);
+                }
+            });
+        }
+        Status status = Status.UNAVAILABLE.withDescription(reason);
+        unanswered.forEach(call -> fail(call, status));
+    }
+
+    /** Fails a request. Returns false if it had already ended. */
+    private boolean fail(Call call, Status status) {
+        return call.completeExceptionally(Statuses.toException(status, false, call.mayHaveArrived(), address));
+    }
+
+    /** Visits the requests that have not ended, and perhaps some that have. */
+    private void forEach(Consumer<Call> action) {
+        sent.values().forEach(frame -> frame.forEach(action));
+        for (CallQueue queue : List.of(plain, bundled)) {
+            queue.removeEnded();
+            queue.forEach(action);
+        }
+    }
+
+    /** Schedules a check of all deadlines, unless one is scheduled that is early enough for this one. */
+    private void checkBy(long deadlineNanos, long nowNanos) {
+        if (nextCheck == null || nextCheck.dueNanos - deadlineNanos >= MIN_CHECK_NANOS) {
+            long delayNanos = Math.max(MIN_CHECK_NANOS, Math.min(deadlineNanos - nowNanos, MAX_CHECK_NANOS));
+            DeadlineCheck check = new DeadlineCheck(nowNanos + delayNanos);
+            timers.schedule(check, delayNanos);
+            nextCheck = check;
+        }
+    }
+
+    /** Fails the requests whose time is up. Does nothing if an earlier check has replaced it. */
+    private final class DeadlineCheck implements Runnable {
+        final long dueNanos;
+
+        DeadlineCheck(long dueNanos) {
+            this.dueNanos = dueNanos;
+        }
+
+        @Override
+        public void run() {
+            List<Call> overdue = new ArrayList<>();
+            long frames;
+            synchronized (OutgoingCalls.this) {
+                if (!equals(nextCheck)) {
+                    return;
+                }
+                nextCheck = null;
+                frames = receivedFrames;
+                long nowNanos = timers.nanoTime();
+                boolean closing = timers.isClosing();
+                forEach(call -> {
+                    if (closing || nowNanos - call.deadlineNanos >= 0) {
+                        overdue.add(call);
+                    } else {
+                        checkBy(call.deadlineNanos, nowNanos);
+                    }
+                });
+            }
+            for (Call call : overdue) {
+                if (fail(call, Status.DEADLINE_EXCEEDED) && frames == call.framesBefore) {
+                    // Nothing has arrived since the request was made, so the connection may be dead.
+                    link.retire();
+                }
+            }
+        }
+    }
+}

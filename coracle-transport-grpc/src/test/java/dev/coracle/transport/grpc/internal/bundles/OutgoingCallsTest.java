@@ -1,0 +1,251 @@
+package dev.coracle.transport.grpc.internal.bundles;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.coracle.codec.CodecException;
+import dev.coracle.raft.Bytes;
+import dev.coracle.transport.grpc.CallException;
+import dev.coracle.transport.grpc.internal.wire.Bundle;
+import dev.coracle.transport.grpc.internal.wire.CallPart;
+import dev.coracle.transport.grpc.internal.wire.CallRequest;
+import io.grpc.Status;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+class OutgoingCallsTest {
+    private static final long LONG_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long MILLI_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+
+    private final ManualTimers timers = new ManualTimers();
+
+    /** The tests tell requests apart by their kinds. Each frame is listed as the kinds of its requests. */
+    private final List<List<Integer>> frames = new ArrayList<>();
+
+    private final Map<Integer, Long> numbers = new LinkedHashMap<>();
+    private boolean ready = true;
+    private int ended;
+    private int bundles;
+
+    private final OutgoingCalls calls = new OutgoingCalls(
+            "node:1",
+            new OutgoingCalls.Link() {
+                @Override
+                public boolean isReady() {
+                    return ready;
+                }
+
+                @Override
+                public void send(List<CallPart> frame) {
+                    try {
+                        record(frame);
+                    } catch (CodecException e) {
+                        throw new AssertionError(e);
+                    }
+                }
+
+                @Override
+                public void onCallEnded() {
+                    ended++;
+                }
+
+                @Override
+                public void retire() {}
+            },
+            timers);
+
+    private void record(List<CallPart> frame) throws CodecException {
+        List<Integer> kinds = new ArrayList<>();
+        for (CallPart part : frame) {
+            bundles += part.isBundle() ? 1 : 0;
+            long number = part.number();
+            for (CallRequest request : part.isBundle()
+                    ? Bundle.CODEC.decode(part.payload())
+                    : List.of(CallRequest.CODEC.decode(part.payload()))) {
+                kinds.add(request.kind());
+                assertThat(numbers.put(request.kind(), number++))
+                        .as("sent once")
+                        .isNull();
+            }
+        }
+        frames.add(kinds);
+    }
+
+    private CompletableFuture<byte[]> add(int kind, int bytes, long timeoutNanos, boolean inBundle) {
+        return calls.add(new CallRequest(7, 0, kind, Bytes.of(new byte[bytes])), timeoutNanos, inBundle);
+    }
+
+    private CompletableFuture<byte[]> send(int kind) {
+        CompletableFuture<byte[]> reply = add(kind, 1, LONG_NANOS, true);
+        timers.pass(0);
+        return reply;
+    }
+
+    private void receive(CallPart reply) {
+        calls.receive(List.of(reply)).run();
+        calls.flush();
+    }
+
+    private void answer(int kind) {
+        receive(CallPart.reply(numbers.get(kind), Status.OK, false, new byte[kind]));
+    }
+
+    private List<CompletableFuture<byte[]>> closeWindow() {
+        calls.allowBundles(CallPart.FRAME_BYTES);
+        List<CompletableFuture<byte[]>> sent = List.of(send(1), send(2));
+        assertThat(frames).containsExactly(List.of(1), List.of(2));
+        frames.clear();
+        return sent;
+    }
+
+    private static CallException failure(CompletableFuture<byte[]> call) {
+        assertThat(call).isCompletedExceptionally();
+        return (CallException) call.handle((reply, failure) -> failure).join();
+    }
+
+    @Test
+    void aLoneRequestLeavesOnTheCallersThread() {
+        calls.allowBundles(CallPart.FRAME_BYTES);
+        var unused = add(1, 1, LONG_NANOS, true);
+        assertThat(frames).containsExactly(List.of(1));
+    }
+
+    @Test
+    void whatComesWhileTwoBundlesAreUnansweredFormsTheNext() {
+        closeWindow();
+        var unused = List.of(send(3), send(4), send(5));
+        assertThat(frames).isEmpty();
+        answer(1);
+        assertThat(frames).containsExactly(List.of(3, 4, 5));
+    }
+
+    @Test
+    void aBundleWhoseRequestsWaitLeavesTheWindow() {
+        CompletableFuture<byte[]> waiter = closeWindow().get(0);
+        var unused = send(3);
+        receive(CallPart.waiting(numbers.get(1)));
+        assertThat(frames).containsExactly(List.of(3));
+        assertThat(waiter).isNotDone();
+        answer(1);
+        assertThat(waiter.join()).hasSize(1);
+    }
+
+    @Test
+    void anOverdueBundleLeavesTheWindow() {
+        closeWindow();
+        var unused = send(3);
+        timers.pass(19 * MILLI_NANOS);
+        assertThat(frames).isEmpty();
+        timers.pass(MILLI_NANOS);
+        assertThat(frames).containsExactly(List.of(3));
+    }
+
+    @Test
+    void otherRequestsAndFullBundlesDoNotWaitForTheWindow() {
+        closeWindow();
+        var unused = List.of(
+                add(3, 1, LONG_NANOS, false),
+                add(4, 20_000, LONG_NANOS, true),
+                add(5, 20_000, LONG_NANOS, true),
+                add(6, 20_000, LONG_NANOS, true));
+        timers.pass(0);
+        assertThat(frames).containsExactly(List.of(3), List.of(4, 5));
+    }
+
+    @Test
+    void aNodeWithoutBundlesGetsEachRequestAtOnce() {
+        var unused = List.of(send(1), send(2), send(3));
+        assertThat(frames).hasSize(3);
+        assertThat(bundles).isZero();
+    }
+
+    @Test
+    void aRequestThatEndsWhileItWaitsIsNeverSent() {
+        closeWindow();
+        CompletableFuture<byte[]> hasty = add(3, 1, MILLI_NANOS, true);
+        send(4).cancel(false);
+        var unused = send(5);
+        timers.pass(20 * MILLI_NANOS);
+        assertThat(failure(hasty).kind()).isEqualTo(CallException.Kind.DEADLINE);
+        assertThat(failure(hasty).mayHaveArrived()).isFalse();
+        assertThat(frames).containsExactly(List.of(5));
+    }
+
+    @Test
+    void eachRequestEndsOnceAndTellsWhetherItWasSent() {
+        long seed = 20_261_227;
+        System.out.println("seed " + seed);
+        SplittableRandom random = new SplittableRandom(seed);
+        calls.allowBundles(CallPart.FRAME_BYTES);
+        List<CompletableFuture<byte[]>> all = new ArrayList<>();
+        List<Integer> bundled = new ArrayList<>();
+        for (int step = 0; step < 6_000; step++) {
+            int some = all.size() - 1 - random.nextInt(30);
+            switch (random.nextInt(8)) {
+                case 0 -> timers.pass(random.nextLong(3 * MILLI_NANOS));
+                case 1 -> {
+                    ready = random.nextInt(4) > 0;
+                    calls.resume();
+                }
+                case 2, 3 -> {
+                    if (numbers.containsKey(some)) {
+                        answer(some);
+                    } else if (some >= 0 && random.nextBoolean()) {
+                        all.get(some).cancel(false);
+                    }
+                }
+                default -> {
+                    boolean inBundle = random.nextInt(5) > 0;
+                    if (inBundle) {
+                        bundled.add(all.size());
+                    }
+                    all.add(add(all.size(), random.nextInt(9_000), random.nextLong(40 * MILLI_NANOS), inBundle));
+                }
+            }
+        }
+        calls.failAll("the connection broke");
+
+        assertThat(ended).isEqualTo(all.size());
+        assertThat(add(0, 1, LONG_NANOS, true)).isNull();
+        assertThat(bundled.stream()
+                        .filter(numbers::containsKey)
+                        .map(numbers::get)
+                        .toList())
+                .as("bundles keep the order")
+                .isSorted();
+        for (int kind = 0; kind < all.size(); kind++) {
+            CompletableFuture<byte[]> call = all.get(kind);
+            assertThat(call).isDone();
+            if (!call.isCompletedExceptionally()) {
+                assertThat(call.join()).hasSize(kind);
+            } else if (!call.isCancelled()) {
+                assertThat(failure(call).mayHaveArrived()).as("request " + kind).isEqualTo(numbers.containsKey(kind));
+            }
+        }
+    }
+
+    @Test
+    void aBundleHasASectionForEachClusterInBytesThatNeverChange() throws CodecException {
+        List<CallRequest> requests = List.of(
+                new CallRequest(7, 2, 5, Bytes.of((byte) 1), "store"),
+                new CallRequest(7, 2, 20, Bytes.of((byte) 2), "store"),
+                new CallRequest(8, 2, 5, Bytes.of((byte) 3)));
+        String written = "0a19080710021a0573746f72652205080512010122050814120102" + "0a0b0808100222050805120103";
+        assertThat(HexFormat.of().formatHex(Bundle.CODEC.encode(requests))).isEqualTo(written);
+        assertThat(Bundle.CODEC.decode(HexFormat.of().parseHex(written))).isEqualTo(requests);
+    }
+
+    @Test
+    void aBundleWithTooManyRequestsIsMalformed() {
+        byte[] bytes = Bundle.CODEC.encode(Collections.nCopies(1025, new CallRequest(7, 2, 5, Bytes.EMPTY)));
+        assertThatThrownBy(() -> Bundle.CODEC.decode(bytes)).hasMessageContaining("more than 1024 in one bundle");
+    }
+}
