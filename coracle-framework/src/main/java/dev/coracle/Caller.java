@@ -27,6 +27,19 @@ public interface Caller extends AutoCloseable {
     }
 
     /**
+     * Like {@link #call(long, String, int, byte[], Duration)}, for a command or a query. It may wait briefly, to travel in a
+     * bundle with others. The default implementation sends it alone.
+     *
+     * @param clusterId the id of the cluster, or 0 for the one that {@link #call(String, int, byte[], Duration)} means
+     */
+    default CompletableFuture<byte[]> callInBundle(
+            long clusterId, String address, int kind, byte[] request, Duration timeout) {
+        return clusterId == 0
+                ? call(address, kind, request, timeout)
+                : call(clusterId, address, kind, request, timeout);
+    }
+
+    /**
      * Calls raftify's service at a node. Only where clusters of raft-rs's dialect can be run: the machine's own network.
      *
      * @throws IllegalArgumentException if the address is none

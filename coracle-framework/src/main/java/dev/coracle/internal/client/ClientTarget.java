@@ -7,8 +7,8 @@ import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.client.ClusterBinding.MembersReply;
 import dev.coracle.internal.command.QueryTask;
 import dev.coracle.internal.request.Attempt;
-import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.RemoteReply;
+import dev.coracle.internal.request.TaskCalls;
 import dev.coracle.internal.request.TaskCodec;
 import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.rpc.MemberList;
@@ -150,11 +150,9 @@ final class ClientTarget {
             return;
         }
         long leftNanos = tryNanos + attempt.deadlineNanos() - attempt.tryDeadlineNanos();
-        LeaderTask<?> task = attempt.task();
         // Without relaying, a member of any version says at once that it no longer leads.
-        byte[] request = TaskCodec.request(task, relays, Attempt.forwardedTimeout(leftNanos));
-        CompletableFuture<byte[]> sent = Calls.send(
-                caller, found.clusterId(), found.address(), task.kind(), request, Duration.ofNanos(leftNanos));
+        CompletableFuture<byte[]> sent =
+                TaskCalls.send(caller, found.clusterId(), found.address(), attempt.task(), relays, leftNanos);
         call.sent = sent;
         if (call.abandoned) {
             sent.cancel(false);

@@ -19,6 +19,11 @@ public abstract class CommandTask<R extends @Nullable Object> implements LeaderT
     }
 
     @Override
+    public final boolean isBundled() {
+        return true;
+    }
+
+    @Override
     public final void write(ByteWriter out) {
         out.rest(data);
     }

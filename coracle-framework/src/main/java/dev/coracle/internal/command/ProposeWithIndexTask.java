@@ -28,6 +28,11 @@ public record ProposeWithIndexTask<R extends @Nullable Object>(byte[] data, Code
     }
 
     @Override
+    public boolean isBundled() {
+        return true;
+    }
+
+    @Override
     public void write(ByteWriter out) {
         out.rest(data);
     }

@@ -9,6 +9,7 @@ import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.local.NodeSlot;
 import dev.coracle.internal.request.Route;
+import dev.coracle.internal.request.WaitingReply;
 import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -151,6 +152,9 @@ public final class QueryRunner<C, R extends @Nullable Object> {
             }
         });
         scheduleCheck();
+        if (reply instanceof WaitingReply remote) {
+            remote.waits();
+        }
     }
 
     private CompletableFuture<R> ask(byte[] query, long leftNanos) {

@@ -52,6 +52,11 @@ public record QueryTask<R extends @Nullable Object>(
     }
 
     @Override
+    public boolean isBundled() {
+        return !mayWait;
+    }
+
+    @Override
     public void write(ByteWriter out) {
         out.rest(query);
     }

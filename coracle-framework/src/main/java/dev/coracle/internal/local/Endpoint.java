@@ -51,6 +51,12 @@ public final class Endpoint implements Caller {
     }
 
     @Override
+    public CompletableFuture<byte[]> callInBundle(
+            long clusterId, String address, int kind, byte[] request, Duration timeout) {
+        return Objects.requireNonNull(network).callInBundle(clusterId, address, kind, request, timeout);
+    }
+
+    @Override
     public RaftServiceClient raftService(String address) {
         return Objects.requireNonNull(network).raftService(address);
     }

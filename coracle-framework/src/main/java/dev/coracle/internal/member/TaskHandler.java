@@ -27,6 +27,7 @@ import dev.coracle.internal.request.OverrunWatchdog;
 import dev.coracle.internal.request.SessionReply;
 import dev.coracle.internal.request.TaskCodec;
 import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.request.WaitingReply;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.settings.Settings;
 import dev.coracle.internal.settings.Version;
@@ -168,31 +169,15 @@ final class TaskHandler<C, R extends @Nullable Object> {
     private <T extends @Nullable Object> void perform(
             TaskCodec.Head head, LeaderTask<T> task, Version needed, Responder responder) {
         long deadlineNanos = route.nanoTime() + Math.min(head.leftNanos(), MAX_TIMEOUT_NANOS);
-        Reply<T> reply = new SessionReply<>() {
-            @Override
-            public void done(T result) {
-                byte[] answer = TaskCodec.result(task, result);
-                if (task.kind() == CallKind.QUERY) {
-                    responder.answerOrRepeat(answer, Duration.ofNanos(deadlineNanos - route.nanoTime()));
-                } else {
-                    responder.answer(answer);
-                }
-            }
-
-            @Override
-            public void refusedByLog(Failure refusal) {
-                responder.answer(TaskCodec.refusalByLog(refusal));
-            }
-
-            @Override
-            public void failed(Failure failure) {
-                responder.answer(TaskCodec.failure(failure));
-            }
-        };
+        Reply<T> reply = new EncodingReply<>(task, deadlineNanos, responder);
         TaskContext local = context.get();
         if (local == null) {
             reply.failed(node.notRunning());
         } else if (head.relayed() && local.node().view().leader() != node.id()) {
+            if (task.isReadOnly()) {
+                // Only the leader knows whether a query waits.
+                responder.waits();
+            }
             gate.pass(needed, deadlineNanos, reply, () -> {
                 var unused = route.relay(task, local, Math.max(1, deadlineNanos - route.nanoTime()))
                         .thenAccept(responder::answer);
@@ -202,6 +187,44 @@ final class TaskHandler<C, R extends @Nullable Object> {
             reply.failed(local.notLeader(node.leader()));
         } else {
             gate.pass(needed, deadlineNanos, reply, () -> task.perform(local, deadlineNanos, reply));
+        }
+    }
+
+    /** Sends a task's outcome to its remote caller. */
+    private final class EncodingReply<T extends @Nullable Object> implements SessionReply<T>, WaitingReply {
+        private final LeaderTask<T> task;
+        private final long deadlineNanos;
+        private final Responder responder;
+
+        EncodingReply(LeaderTask<T> task, long deadlineNanos, Responder responder) {
+            this.task = task;
+            this.deadlineNanos = deadlineNanos;
+            this.responder = responder;
+        }
+
+        @Override
+        public void done(T result) {
+            byte[] answer = TaskCodec.result(task, result);
+            if (task.kind() == CallKind.QUERY) {
+                responder.answerOrRepeat(answer, Duration.ofNanos(deadlineNanos - route.nanoTime()));
+            } else {
+                responder.answer(answer);
+            }
+        }
+
+        @Override
+        public void refusedByLog(Failure refusal) {
+            responder.answer(TaskCodec.refusalByLog(refusal));
+        }
+
+        @Override
+        public void failed(Failure failure) {
+            responder.answer(TaskCodec.failure(failure));
+        }
+
+        @Override
+        public void waits() {
+            responder.waits();
         }
     }
 }

@@ -36,6 +36,11 @@ public interface LeaderTask<T extends @Nullable Object> {
         return false;
     }
 
+    /** Whether the task is usually quick and comes in numbers, so that it should travel in a bundle. */
+    default boolean isBundled() {
+        return false;
+    }
+
     /** Encodes the task's arguments. */
     void write(ByteWriter out);
 

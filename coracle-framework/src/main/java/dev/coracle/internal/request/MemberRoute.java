@@ -6,7 +6,6 @@ import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.settings.Timing;
 import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;
-import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
@@ -94,8 +93,7 @@ public final class MemberRoute extends Route {
             return CompletableFuture.completedFuture(TaskCodec.failure(
                     new Failure(Failure.Kind.NO_LEADER, leader, Ids.nameOf(node.id()) + " knows no leader")));
         }
-        byte[] request = TaskCodec.request(task, false, Attempt.forwardedTimeout(leftNanos));
-        return Calls.send(local.caller(), 0, address, task.kind(), request, Duration.ofNanos(leftNanos))
+        return TaskCalls.send(local.caller(), 0, address, task, false, leftNanos)
                 .exceptionally(error -> TaskCodec.failure(Calls.leaderFailure(error, leader)));
     }
 
@@ -107,25 +105,18 @@ public final class MemberRoute extends Route {
                     Failure.Kind.NO_LEADER, leader, "the address of " + Ids.nameOf(leader) + " is not known yet"));
             return;
         }
-        LeaderTask<T> task = attempt.task();
         if (foreign.forward(attempt, leader, address)) {
             return;
         }
-        byte[] request = TaskCodec.request(task, false, Attempt.forwardedTimeout(leftNanos));
-        try {
-            CompletableFuture<byte[]> sent =
-                    local.caller().call(address, task.kind(), request, Duration.ofNanos(leftNanos));
-            RemoteReply.whenComplete(sent, callbacks, (reply, error) -> {
-                if (error != null && foreign.recognize(error, address)) {
-                    attempt.begin();
-                } else if (error != null) {
-                    attempt.failed(Calls.leaderFailure(error, leader));
-                } else {
-                    attempt.onReply(reply, leader);
-                }
-            });
-        } catch (IllegalArgumentException e) {
-            attempt.failed(new Failure(Failure.Kind.NO_LEADER, leader, String.valueOf(e.getMessage())));
-        }
+        CompletableFuture<byte[]> sent = TaskCalls.send(local.caller(), 0, address, attempt.task(), false, leftNanos);
+        RemoteReply.whenComplete(sent, callbacks, (reply, error) -> {
+            if (error != null && foreign.recognize(error, address)) {
+                attempt.begin();
+            } else if (error != null) {
+                attempt.failed(Calls.leaderFailure(error, leader));
+            } else {
+                attempt.onReply(reply, leader);
+            }
+        });
     }
 }

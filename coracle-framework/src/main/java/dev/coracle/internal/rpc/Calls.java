@@ -37,9 +37,14 @@ public final class Calls {
                     ? caller.call(address, kind, request, timeout)
                     : caller.call(clusterId, address, kind, request, timeout);
         } catch (IllegalArgumentException e) {
-            return CompletableFuture.failedFuture(
-                    new CallException(CallException.Kind.UNREACHABLE, false, address + ": " + e.getMessage()));
+            return invalidAddress(address, e);
         }
+    }
+
+    /** The outcome of a call to an address that the caller has rejected. */
+    public static CompletableFuture<byte[]> invalidAddress(String address, IllegalArgumentException reason) {
+        return CompletableFuture.failedFuture(
+                new CallException(CallException.Kind.UNREACHABLE, false, address + ": " + reason.getMessage()));
     }
 
     /** Asks a member for the members and their leader. */

@@ -48,7 +48,7 @@ public final class GrpcNetworks implements World.Networks {
         if (binding.serverCredentials() != null && binding.channelCredentials() != null) {
             config.serverCredentials(binding.serverCredentials()).channelCredentials(binding.channelCredentials());
         }
-        return new GrpcNetwork(GrpcTransport.bind(config.build()));
+        return new GrpcNetwork(GrpcTransport.bind(config.build()), binding.clusterId());
     }
 
     @Override
@@ -65,7 +65,7 @@ public final class GrpcNetworks implements World.Networks {
                 maxCalls(clusterKind)));
     }
 
-    private record GrpcNetwork(GrpcTransport transport) implements Network {
+    private record GrpcNetwork(GrpcTransport transport, long ownCluster) implements Network {
         @Override
         public String boundAddress() {
             return transport.boundAddress();
@@ -84,6 +84,14 @@ public final class GrpcNetworks implements World.Networks {
         @Override
         public CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout) {
             return transport.call(address, kind, request, timeout);
+        }
+
+        @Override
+        public CompletableFuture<byte[]> callInBundle(
+                long clusterId, String address, int kind, byte[] request, Duration timeout) {
+            return transport
+                    .client()
+                    .callInBundle(clusterId == 0 ? ownCluster : clusterId, address, kind, request, timeout);
         }
 
         @Override
@@ -107,6 +115,12 @@ public final class GrpcNetworks implements World.Networks {
         public CompletableFuture<byte[]> call(
                 long clusterId, String address, int kind, byte[] request, Duration timeout) {
             return client.call(clusterId, address, kind, request, timeout);
+        }
+
+        @Override
+        public CompletableFuture<byte[]> callInBundle(
+                long clusterId, String address, int kind, byte[] request, Duration timeout) {
+            return client.callInBundle(clusterId, address, kind, request, timeout);
         }
 
         @Override

@@ -1,0 +1,31 @@
+package dev.coracle.internal.request;
+
+import dev.coracle.Caller;
+import dev.coracle.internal.rpc.Calls;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+
+/** Sends tasks to other processes. */
+public final class TaskCalls {
+    private TaskCalls() {}
+
+    /**
+     * Sends a task once, and reports all errors through the future, like {@link Calls#send}.
+     *
+     * @param relayed whether a follower should forward the task to the leader
+     * @param leftNanos how long the sender waits for the reply
+     */
+    public static CompletableFuture<byte[]> send(
+            Caller caller, long clusterId, String address, LeaderTask<?> task, boolean relayed, long leftNanos) {
+        byte[] request = TaskCodec.request(task, relayed, Attempt.forwardedTimeout(leftNanos));
+        Duration timeout = Duration.ofNanos(leftNanos);
+        if (!task.isBundled()) {
+            return Calls.send(caller, clusterId, address, task.kind(), request, timeout);
+        }
+        try {
+            return caller.callInBundle(clusterId, address, task.kind(), request, timeout);
+        } catch (IllegalArgumentException e) {
+            return Calls.invalidAddress(address, e);
+        }
+    }
+}
