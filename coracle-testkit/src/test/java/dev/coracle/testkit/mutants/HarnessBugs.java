@@ -268,6 +268,12 @@ final class HarnessBugs {
                     "if (!call.mayHaveArrived()) {",
                     "if (call.kind() == CallException.Kind.UNREACHABLE) {"),
             new Mutant(
+                    "the unanswered commands of a bundle that was cut were not sent",
+                    ONCE,
+                    "transport/grpc/internal/bundles/Call.java",
+                    "return state != WITHDRAWN;",
+                    "return state != WITHDRAWN && position == 0;"),
+            new Mutant(
                     "answers to the questions of an earlier run count",
                     READS,
                     "node/internal/read/PendingReads.java",

@@ -10,10 +10,7 @@ import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.Transport;
 import dev.coracle.raft.Message;
-import dev.coracle.testkit.internal.base.BugError;
 import dev.coracle.testkit.internal.base.EventQueue;
-import dev.coracle.transport.grpc.CallException;
-import dev.coracle.transport.grpc.CallHandler;
 import dev.coracle.transport.grpc.Connection;
 import dev.coracle.transport.grpc.Handshake;
 import dev.coracle.transport.grpc.RaftServiceHandler;
@@ -26,22 +23,20 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The network between simulated hosts. Members perform the same handshake as in production, and then exchange frames. A
  * frame is a batch of encoded Raft messages. The {@link Conditions} determine how often frames are lost, delayed,
  * duplicated, reordered, replayed or damaged. A link between two hosts can also be cut, in each direction separately. A
- * snapshot travels in chunks from the sender's snapshot store to the receiver's. A remote call travels as one request
- * and one reply.
+ * snapshot travels in chunks from the sender's snapshot store to the receiver's. {@link RemoteCalls} carries
+ * requests and their replies.
  */
 public final class SimulatedNetwork {
     /**
@@ -75,7 +70,6 @@ public final class SimulatedNetwork {
     private static final long STREAM_NANOS = 2_000_000_000;
 
     private static final int CHUNK_BYTES = 4_096;
-    private static final long CONNECT_NANOS = 2_000_000_000L;
     private static final int REMEMBERED_FRAMES = 64;
     private static final Connection CONNECTION = new Connection(null, null);
 
@@ -102,14 +96,6 @@ public final class SimulatedNetwork {
         }
     }
 
-    /** A remote call that has not been answered yet. */
-    private record OpenCall(SimProcess caller, String address, CompletableFuture<byte[]> answer) {
-        boolean isBetween(String one, String other) {
-            String own = caller.host().address();
-            return (own.equals(one) && address.equals(other)) || (own.equals(other) && address.equals(one));
-        }
-    }
-
     private final EventQueue events;
     private final SplittableRandom random;
     private final Codec<Message> codec = Dialect.NATIVE.codec().messages();
@@ -121,7 +107,7 @@ public final class SimulatedNetwork {
     /** The links that have carried at least one frame of messages, in the order in which they were first used. */
     private final List<Link> used = new ArrayList<>();
 
-    private final Set<OpenCall> openCalls = new LinkedHashSet<>();
+    private final RemoteCalls calls;
     private Observer observer = new Observer() {};
     private Conditions conditions = new Conditions();
     private long trace = 0xcbf29ce484222325L;
@@ -132,6 +118,7 @@ public final class SimulatedNetwork {
     SimulatedNetwork(EventQueue events, SplittableRandom random) {
         this.events = events;
         this.random = random;
+        calls = new RemoteCalls(events, new CallWires());
     }
 
     public void setObserver(Observer newObserver) {
@@ -179,7 +166,7 @@ public final class SimulatedNetwork {
     public void reset(String one, String other) {
         link(one, other).resetAtNanos = events.nowNanos();
         link(other, one).resetAtNanos = events.nowNanos();
-        breakCall(call -> call.isBetween(one, other));
+        calls.breakAll((from, to) -> (from.equals(one) && to.equals(other)) || (from.equals(other) && to.equals(one)));
     }
 
     /**
@@ -187,7 +174,7 @@ public final class SimulatedNetwork {
      * Pending remote calls to that address fail, and the other members are told that their connections are gone.
      */
     public void ended(String address) {
-        breakCall(call -> call.address.equals(address));
+        calls.breakAll((from, to) -> to.equals(address));
         endpoints
                 .values()
                 .forEach(endpoint -> endpoint.peers.forEach((id, peer) -> {
@@ -212,14 +199,6 @@ public final class SimulatedNetwork {
                     sender.connectionRefused(id);
                 }
             });
-        }
-    }
-
-    private void breakCall(Predicate<OpenCall> which) {
-        for (OpenCall call : List.copyOf(openCalls)) {
-            if (which.test(call)) {
-                breakCall(call.caller, call.answer, call.address, delay());
-            }
         }
     }
 
@@ -298,37 +277,21 @@ public final class SimulatedNetwork {
     }
 
     Network bind(SimProcess process, World.Binding binding) {
-        // Forget the pending remote calls whose calling process has ended. Such calls are never answered, and would
-        // keep the ended process in memory.
-        openCalls.removeIf(call -> call.caller.hasEnded());
+        calls.forgetEndedCallers();
         if (binding.dialect() != Dialect.NATIVE) {
             throw new IllegalArgumentException(
                     "dialect: " + binding.dialect() + " cannot be simulated, only NATIVE can");
         }
         // Fail the calls that still wait for an earlier process at this address. A real host also resets such stale
         // connections when it comes back after a power cut.
-        breakCall(call -> call.address.equals(process.host().address()));
+        calls.breakAll((from, to) -> to.equals(process.host().address()));
         Endpoint endpoint = new Endpoint(process, binding);
         endpoints.put(process.host().address(), endpoint);
         return endpoint;
     }
 
     Caller caller(SimProcess process, String clusterKind) {
-        return new Caller() {
-            @Override
-            public CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout) {
-                return call(0, address, kind, request, timeout);
-            }
-
-            @Override
-            public CompletableFuture<byte[]> call(
-                    long clusterId, String address, int kind, byte[] request, Duration timeout) {
-                return SimulatedNetwork.this.call(process, clusterId, clusterKind, 0, address, kind, request, timeout);
-            }
-
-            @Override
-            public void close() {}
-        };
+        return calls.caller(process, 0, clusterKind, 0);
     }
 
     private @Nullable Endpoint listening(String address) {
@@ -357,131 +320,38 @@ public final class SimulatedNetwork {
         trace = (trace ^ value) * 0x100000001b3L;
     }
 
-    // ---- remote calls
-
-    private CompletableFuture<byte[]> call(
-            SimProcess caller,
-            long clusterId,
-            String clusterKind,
-            long from,
-            String address,
-            int kind,
-            byte[] request,
-            Duration timeout) {
-        CompletableFuture<byte[]> answer = new CompletableFuture<>();
-        String own = caller.host().address();
-        OpenCall open = new OpenCall(caller, address, answer);
-        openCalls.add(open);
-        var unused = answer.whenComplete((response, failure) -> openCalls.remove(open));
-        boolean[] sentOut = {true};
-        caller.after(
-                timeout.toNanos(),
-                () -> answer.completeExceptionally(
-                        new CallException(CallException.Kind.DEADLINE, sentOut[0], address + ": no answer in time")));
-        if (!caller.host().hasPower() || isCut(own, address) || happens(conditions.lost)) {
-            breakCall(caller, answer, address, CONNECT_NANOS);
-            return answer;
+    /** The network as remote calls see it. */
+    private final class CallWires implements Wires {
+        @Override
+        public @Nullable Port listening(String address) {
+            Endpoint endpoint = SimulatedNetwork.this.listening(address);
+            return endpoint == null ? null : new Port(endpoint.process, endpoint.binding);
         }
-        Link link = link(own, address);
-        long now = events.nowNanos();
-        events.after(delay(link), () -> {
-            if (wasReset(link, now)) {
-                return;
-            }
-            Endpoint target = listening(address);
-            if (target == null) {
-                sentOut[0] = false;
-                caller.after(
-                        delay(),
-                        () -> answer.completeExceptionally(new CallException(
-                                CallException.Kind.UNREACHABLE, false, address + ": connection refused")));
-                return;
-            }
-            if (clusterId != 0 && clusterId != target.binding.clusterId()) {
-                caller.arrives(
-                        delay(),
-                        () -> answer.completeExceptionally(CallException.otherCluster(address + ": another cluster")));
-                return;
-            }
-            Verdict ofKind = target.binding.admission().admitKind(clusterKind);
-            if (!ofKind.isAccepted()) {
-                caller.arrives(
-                        delay(),
-                        () -> answer.completeExceptionally(CallException.otherCluster(address + ": " + ofKind.text())));
-                return;
-            }
-            note(kind);
-            note(request.length);
-            target.process.arrives(0, () -> serve(target, caller, from, address, kind, request.clone(), answer));
-        });
-        return answer;
-    }
 
-    private void serve(
-            Endpoint target,
-            SimProcess caller,
-            long from,
-            String address,
-            int kind,
-            byte[] request,
-            CompletableFuture<byte[]> answer) {
-        CallHandler.Responder responder = new CallHandler.Responder() {
-            private boolean answered;
-
-            @Override
-            public void answer(byte[] response) {
-                respond(() -> answer.complete(response));
-            }
-
-            @Override
-            public void refuse(String text) {
-                respond(() -> answer.completeExceptionally(
-                        new CallException(CallException.Kind.REFUSED, false, address + ": " + text)));
-            }
-
-            @Override
-            public void unknown(String text) {
-                respond(() -> answer.completeExceptionally(
-                        new CallException(CallException.Kind.UNREACHABLE, true, address + ": " + text)));
-            }
-
-            private void respond(Runnable end) {
-                if (answered
-                        || target.process.hasEnded()
-                        || !target.process.host().hasPower()) {
-                    return;
-                }
-                answered = true;
-                Link back = link(address, caller.host().address());
-                if (isCut(address, caller.host().address()) || happens(conditions.lost)) {
-                    breakCall(caller, answer, address, CONNECT_NANOS);
-                } else {
-                    caller.arrives(delay(back), end);
-                }
-            }
-        };
-        Verdict verdict = target.binding.admission().admitCall(from, kind, CONNECTION);
-        if (!verdict.isAccepted()) {
-            responder.refuse(verdict.text());
-            return;
+        @Override
+        public boolean loses(SimProcess sender, String to) {
+            return !sender.host().hasPower() || isCut(sender.host().address(), to) || happens(conditions.lost);
         }
-        target.process.onCall(kind);
-        try {
-            target.binding.callHandler().handle(from, kind, request, responder);
-        } catch (RuntimeException e) {
-            responder.unknown(String.valueOf(e.getMessage()));
-        } catch (BugError e) {
-            // Tell the receiving member that it has failed. The real transport does the same when an RPC handler throws
-            // an Error.
-            target.binding.listener().failed(e);
-        }
-    }
 
-    private void breakCall(SimProcess caller, CompletableFuture<byte[]> answer, String address, long nanos) {
-        caller.after(
-                nanos,
-                () -> answer.completeExceptionally(
-                        new CallException(CallException.Kind.UNREACHABLE, true, address + ": the connection broke")));
+        @Override
+        public boolean wasReset(String from, String to, long sinceNanos) {
+            return SimulatedNetwork.wasReset(link(from, to), sinceNanos);
+        }
+
+        @Override
+        public long delay() {
+            return SimulatedNetwork.this.delay();
+        }
+
+        @Override
+        public long delay(String from, String to) {
+            return SimulatedNetwork.this.delay(link(from, to));
+        }
+
+        @Override
+        public void note(long value) {
+            SimulatedNetwork.this.note(value);
+        }
     }
 
     // ---- Raft messages
@@ -493,6 +363,7 @@ public final class SimulatedNetwork {
     private final class Endpoint implements Network, Transport {
         private final SimProcess process;
         private final World.Binding binding;
+        private final Caller caller;
         private final Map<Long, String> peers = new HashMap<>();
         private final Map<Long, List<byte[]>> outgoing = new HashMap<>();
         private final List<Long> flushed = new ArrayList<>();
@@ -512,6 +383,8 @@ public final class SimulatedNetwork {
         Endpoint(SimProcess process, World.Binding binding) {
             this.process = process;
             this.binding = binding;
+            caller = calls.caller(
+                    process, binding.clusterId(), binding.admission().clusterKind(), binding.id());
         }
 
         @Override
@@ -536,15 +409,13 @@ public final class SimulatedNetwork {
 
         @Override
         public CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout) {
-            return SimulatedNetwork.this.call(
-                    process,
-                    binding.clusterId(),
-                    binding.admission().clusterKind(),
-                    binding.id(),
-                    address,
-                    kind,
-                    request,
-                    timeout);
+            return caller.call(address, kind, request, timeout);
+        }
+
+        @Override
+        public CompletableFuture<byte[]> callInBundle(
+                long clusterId, String address, int kind, byte[] request, Duration timeout) {
+            return caller.callInBundle(clusterId, address, kind, request, timeout);
         }
 
         @Override

@@ -1,0 +1,258 @@
+package dev.coracle.testkit.internal.world;
+
+import dev.coracle.Caller;
+import dev.coracle.raft.Bytes;
+import dev.coracle.testkit.internal.base.BugError;
+import dev.coracle.testkit.internal.base.EventQueue;
+import dev.coracle.testkit.internal.world.Wires.Port;
+import dev.coracle.transport.grpc.CallException;
+import dev.coracle.transport.grpc.CallHandler;
+import dev.coracle.transport.grpc.Connection;
+import dev.coracle.transport.grpc.Verdict;
+import dev.coracle.transport.grpc.internal.wire.CallRequest;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiPredicate;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The remote calls of the simulated network. A call travels as one request and one reply. As in production, a caller that has
+ * been answered also opens a {@link BundleConnection}, which carries its further commands and queries until it breaks.
+ */
+final class RemoteCalls {
+    /** How long a caller needs to notice that its data does not get through. */
+    static final long CONNECT_NANOS = 2_000_000_000L;
+
+    /**
+     * A call without an answer, or a connection.
+     *
+     * @param breakAfter makes the caller notice, after a delay, that its connection has broken
+     */
+    private record Open(SimProcess caller, String address, LongConsumer breakAfter) {}
+
+    private final EventQueue events;
+    private final Wires wires;
+    private final Set<Open> open = new LinkedHashSet<>();
+
+    RemoteCalls(EventQueue events, Wires wires) {
+        this.events = events;
+        this.wires = wires;
+    }
+
+    /**
+     * Returns a new caller in a process.
+     *
+     * @param ownCluster the cluster for which its calls are meant unless they name one, or 0
+     * @param from the id in whose name it calls, or 0
+     */
+    Caller caller(SimProcess process, long ownCluster, String clusterKind, long from) {
+        return new ProcessCaller(process, ownCluster, clusterKind, from);
+    }
+
+    /** Breaks the calls and connections whose pair of caller's and member's address matches. */
+    void breakAll(BiPredicate<String, String> which) {
+        for (Open call : List.copyOf(open)) {
+            if (which.test(call.caller.host().address(), call.address)) {
+                call.breakAfter.accept(wires.delay());
+            }
+        }
+    }
+
+    /** Forgets the calls of processes that have ended. They are never answered, and would keep those in memory. */
+    void forgetEndedCallers() {
+        open.removeIf(call -> call.caller.hasEnded());
+    }
+
+    /** Why a port refuses a request as one for another cluster, or null if it does not. */
+    static @Nullable String otherCluster(Port port, CallRequest request) {
+        if (request.clusterId() != 0 && request.clusterId() != port.binding().clusterId()) {
+            return "another cluster";
+        }
+        Verdict ofKind = port.binding().admission().admitKind(request.clusterKind());
+        return ofKind.isAccepted() ? null : ofKind.text();
+    }
+
+    /** Hands a request that has arrived to the member's handler. */
+    static void serve(Port port, CallRequest request, CallHandler.Responder responder) {
+        Verdict verdict =
+                port.binding().admission().admitCall(request.from(), request.kind(), new Connection(null, null));
+        if (!verdict.isAccepted()) {
+            responder.refuse(verdict.text());
+            return;
+        }
+        port.process().onCall(request.kind());
+        try {
+            port.binding()
+                    .callHandler()
+                    .handle(
+                            request.from(),
+                            request.kind(),
+                            request.payload().array().clone(),
+                            responder);
+        } catch (RuntimeException e) {
+            responder.unknown(String.valueOf(e.getMessage()));
+        } catch (BugError e) {
+            // Tell the receiving member that it has failed. The real transport does the same when an RPC handler throws
+            // an Error.
+            port.binding().listener().failed(e);
+        }
+    }
+
+    private final class ProcessCaller implements Caller {
+        private final SimProcess process;
+        private final long ownCluster;
+        private final String clusterKind;
+        private final long from;
+        private final Map<String, BundleConnection> connections = new HashMap<>();
+
+        ProcessCaller(SimProcess process, long ownCluster, String clusterKind, long from) {
+            this.process = process;
+            this.ownCluster = ownCluster;
+            this.clusterKind = clusterKind;
+            this.from = from;
+        }
+
+        @Override
+        public CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout) {
+            return call(0, address, kind, request, timeout);
+        }
+
+        @Override
+        public CompletableFuture<byte[]> call(
+                long clusterId, String address, int kind, byte[] request, Duration timeout) {
+            return new SingleCall(this, address).send(request(clusterId, kind, request), timeout);
+        }
+
+        @Override
+        public CompletableFuture<byte[]> callInBundle(
+                long clusterId, String address, int kind, byte[] request, Duration timeout) {
+            BundleConnection connection = connections.get(address);
+            CompletableFuture<byte[]> answer =
+                    connection == null ? null : connection.call(request(clusterId, kind, request), timeout);
+            return answer == null ? call(clusterId, address, kind, request, timeout) : answer;
+        }
+
+        private CallRequest request(long clusterId, int kind, byte[] payload) {
+            return new CallRequest(clusterId == 0 ? ownCluster : clusterId, from, kind, Bytes.of(payload), clusterKind);
+        }
+
+        /** Opens a connection to a port that has just answered, unless there is one. */
+        void connect(String address, Port port) {
+            BundleConnection existing = connections.get(address);
+            if ((existing == null || !existing.isOpen()) && port.equals(wires.listening(address))) {
+                BundleConnection connection = new BundleConnection(events, wires, process, address, port);
+                connections.put(address, connection);
+                Open entry = new Open(process, address, connection::breakAfter);
+                open.add(entry);
+                connection.whenBroken(() -> open.remove(entry));
+            }
+        }
+
+        @Override
+        public void close() {}
+    }
+
+    /** One request and its reply, outside of any bundle. */
+    private final class SingleCall {
+        private final ProcessCaller caller;
+        private final SimProcess process;
+        private final String address;
+        private final CompletableFuture<byte[]> answer = new CompletableFuture<>();
+        private boolean mayHaveArrived = true;
+        private boolean answered;
+
+        SingleCall(ProcessCaller caller, String address) {
+            this.caller = caller;
+            this.process = caller.process;
+            this.address = address;
+        }
+
+        CompletableFuture<byte[]> send(CallRequest request, Duration timeout) {
+            Open entry = new Open(process, address, this::breakAfter);
+            open.add(entry);
+            var unused = answer.whenComplete((response, failure) -> open.remove(entry));
+            process.after(
+                    timeout.toNanos(), () -> fail(CallException.Kind.DEADLINE, mayHaveArrived, "no answer in time"));
+            if (wires.loses(process, address)) {
+                breakAfter(CONNECT_NANOS);
+                return answer;
+            }
+            String own = process.host().address();
+            long sentNanos = events.nowNanos();
+            events.after(wires.delay(own, address), () -> {
+                if (!wires.wasReset(own, address, sentNanos)) {
+                    arrive(request);
+                }
+            });
+            return answer;
+        }
+
+        private void arrive(CallRequest request) {
+            Port port = wires.listening(address);
+            if (port == null) {
+                mayHaveArrived = false;
+                process.after(wires.delay(), () -> fail(CallException.Kind.UNREACHABLE, false, "connection refused"));
+                return;
+            }
+            String other = otherCluster(port, request);
+            if (other != null) {
+                process.arrives(
+                        wires.delay(),
+                        () -> answer.completeExceptionally(CallException.otherCluster(address + ": " + other)));
+                return;
+            }
+            wires.note(request.kind());
+            wires.note(request.payload().array().length);
+            port.process().arrives(0, () -> serve(port, request, responder(port)));
+        }
+
+        private CallHandler.Responder responder(Port port) {
+            return new CallHandler.Responder() {
+                @Override
+                public void answer(byte[] response) {
+                    respond(port, () -> {
+                        caller.connect(address, port);
+                        answer.complete(response);
+                    });
+                }
+
+                @Override
+                public void refuse(String text) {
+                    respond(port, () -> fail(CallException.Kind.REFUSED, false, text));
+                }
+
+                @Override
+                public void unknown(String text) {
+                    respond(port, () -> fail(CallException.Kind.UNREACHABLE, true, text));
+                }
+            };
+        }
+
+        private void respond(Port port, Runnable end) {
+            if (answered || port.process().hasEnded() || !port.process().host().hasPower()) {
+                return;
+            }
+            answered = true;
+            String own = process.host().address();
+            if (wires.loses(port.process(), own)) {
+                breakAfter(CONNECT_NANOS);
+            } else {
+                process.arrives(wires.delay(address, own), end);
+            }
+        }
+
+        private void breakAfter(long nanos) {
+            process.after(nanos, () -> fail(CallException.Kind.UNREACHABLE, true, "the connection broke"));
+        }
+
+        private void fail(CallException.Kind kind, boolean arrived, String text) {
+            answer.completeExceptionally(new CallException(kind, arrived, address + ": " + text));
+        }
+    }
+}

@@ -1,0 +1,29 @@
+package dev.coracle.testkit.internal.world;
+
+import dev.coracle.World;
+import org.jspecify.annotations.Nullable;
+
+/** What remote calls need of the simulated network: who listens where, and what becomes of the data on a link. */
+interface Wires {
+    /** A member's open port. */
+    record Port(SimProcess process, World.Binding binding) {}
+
+    /** The open port at an address, or null. */
+    @Nullable
+    Port listening(String address);
+
+    /** Decides whether data that a process sends now is lost, because the link is cut or by chance. */
+    boolean loses(SimProcess sender, String to);
+
+    /** Whether the connections between two addresses were reset at or after a time. */
+    boolean wasReset(String from, String to, long sinceNanos);
+
+    /** Draws the delay of data on a healthy link. */
+    long delay();
+
+    /** Draws the delay of data on a given link. */
+    long delay(String from, String to);
+
+    /** Adds a value to the fingerprint of the run. */
+    void note(long value);
+}
