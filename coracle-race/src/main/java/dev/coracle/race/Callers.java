@@ -6,6 +6,8 @@ enum Callers {
     LEADER("at the leader"),
     /** In a follower's process, and they call its node, which forwards. */
     FOLLOWER("at a follower"),
+    /** In the process of all nodes, and they call each in turn, as a load balancer before the members would. */
+    ALL("at all members"),
     /** They call the implementation's client, which reaches the nodes over loopback. */
     CLIENT("in a client");
 

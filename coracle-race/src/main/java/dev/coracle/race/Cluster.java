@@ -97,6 +97,7 @@ final class Cluster implements AutoCloseable {
         return switch (callers) {
             case LEADER -> leader;
             case FOLLOWER -> (leader + 1 + round % (Node.COUNT - 1)) % Node.COUNT;
+            case ALL -> Order.ALL_NODES;
             case CLIENT -> Order.CLIENT;
         };
     }

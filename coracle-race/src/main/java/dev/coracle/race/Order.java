@@ -5,6 +5,9 @@ sealed interface Order {
     /** In place of the number of a node: the client. */
     int CLIENT = -1;
 
+    /** In place of the number of a node: all nodes in turn. Only where one process has them all. */
+    int ALL_NODES = -2;
+
     /** The line that {@link #parse} reads. */
     String toLine();
 

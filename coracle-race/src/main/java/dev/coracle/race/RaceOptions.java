@@ -68,7 +68,7 @@ final class RaceOptions {
             names = "--callers",
             paramLabel = "PLACE",
             split = ",",
-            description = "Where the callers are: leader, follower or client; each of several is measured for itself;"
+            description = "Where the callers are: leader, follower, all (members, in turn) or client; each of several is measured for itself;"
                     + " default leader, and client too if aeron takes part; with --failover client.")
     private @Nullable List<Callers> callers;
 
@@ -255,6 +255,13 @@ final class RaceOptions {
                     size,
                     "must be at most " + MOST_SQLITE_BYTES
                             + " for microraft, whose store fails with more; name the others with --only");
+        }
+        if (plan.processes() && plan.callers().contains(Callers.ALL)) {
+            throw refusal(
+                    "--callers",
+                    "all",
+                    "must be leader, follower or client with --processes or --failover; one thread calls all members, so"
+                            + " they share its process");
         }
         if (turns != null && !plan.cellsOf(Contestant.RATIS).isEmpty()) {
             throw refusal(

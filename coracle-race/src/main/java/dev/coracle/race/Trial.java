@@ -17,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -130,11 +131,20 @@ final class Trial {
     }
 
     private Supplier<CompletableFuture<?>> requests(int number, Request request) throws ReflectiveOperationException {
-        Target target = number == Order.CLIENT ? client() : node(number);
+        Supplier<Target> targets = targets(number);
         return switch (request) {
-            case WRITE -> () -> target.propose(bytes);
-            case READ -> () -> target.read(bytes);
+            case WRITE -> () -> targets.get().propose(bytes);
+            case READ -> () -> targets.get().read(bytes);
         };
+    }
+
+    private Supplier<Target> targets(int number) throws ReflectiveOperationException {
+        if (number == Order.ALL_NODES) {
+            AtomicInteger turn = new AtomicInteger();
+            return () -> node(Math.floorMod(turn.incrementAndGet(), Node.COUNT));
+        }
+        Target target = number == Order.CLIENT ? client() : node(number);
+        return () -> target;
     }
 
     private Node node(int number) {

@@ -26,7 +26,7 @@ class RaceCommandTest {
             --only=coracle,oar  | Invalid value for option '--only' (NAME): 'oar' must be one of coracle, jraft,
             --turns=0           | --turns: 0 must be from 1 to 100; more turns
             --rate=5,0          | --rate: 0 must be from 1 to 1000000; one thread
-            --callers=any       | Invalid value for option '--callers' (PLACE): 'any' must be one of leader, follower, client
+            --callers=any       | Invalid value for option '--callers' (PLACE): 'any' must be one of leader, follower, all, client
             --aeron-idle=nap    | Invalid value for option '--aeron-idle': 'nap' must be one of yield, backoff, sleep, spin
             """)
     void anOptionBeyondItsRangeIsRefusedByNameValueRuleAndAdvice(String argument, String message) {
@@ -39,6 +39,7 @@ class RaceCommandTest {
     @CsvSource(delimiter = '|', textBlock = """
             --turns=5                      | --turns: 5 must be left out for ratis, which steps down
             store --turns=0                | --turns, --seconds and --warm-seconds must be at least 1
+            --processes --callers=all      | --callers: all must be leader, follower or client with --processes or --failover
             --failover --callers=leader    | --callers: leader must be follower or client with --failover; callers
             --failover --in-flight=1,64    | --in-flight: 1,64 must be left out with --failover, which
             --failover --warm-seconds=1,2  | --warm-seconds: 1,2 must be one number with --failover; a cluster
