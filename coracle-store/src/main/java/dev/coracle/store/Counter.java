@@ -1,6 +1,8 @@
 package dev.coracle.store;
 
-/** A replicated {@code long} that begins at 0. Its methods block, and fail as those of {@link StoreMap} do. */
+import java.util.concurrent.CompletableFuture;
+
+/** A replicated {@code long} that begins at 0. Its methods block or return a future, and fail, as those of {@link StoreMap} do. */
 public interface Counter {
     /**
      * Adds a number, once, and returns the sum.
@@ -11,4 +13,14 @@ public interface Counter {
 
     /** The present value. */
     long get();
+
+    /** Like {@link #add}, with a future. */
+    default CompletableFuture<Long> addAsync(long delta) {
+        return CompletableFuture.supplyAsync(() -> add(delta));
+    }
+
+    /** Like {@link #get}, with a future. */
+    default CompletableFuture<Long> getAsync() {
+        return CompletableFuture.supplyAsync(this::get);
+    }
 }

@@ -2,6 +2,7 @@ package dev.coracle.store;
 
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
@@ -21,6 +22,24 @@ public interface Election {
 
     /** Waits up to a time, like {@link FencedLock#tryAcquire}. */
     Optional<Hold> tryCampaign(String value, Duration timeout) throws InterruptedException;
+
+    /**
+     * Like {@link #campaign}, with a future like that of {@link FencedLock#acquireAsync}.
+     *
+     * @throws UnsupportedOperationException by default; never in Coracle's own stores
+     */
+    default CompletableFuture<Hold> campaignAsync(String value) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not implement campaignAsync");
+    }
+
+    /**
+     * Like {@link #tryCampaign}, with a future like that of {@link FencedLock#acquireAsync}.
+     *
+     * @throws UnsupportedOperationException by default; never in Coracle's own stores
+     */
+    default CompletableFuture<Optional<Hold>> tryCampaignAsync(String value, Duration timeout) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not implement tryCampaignAsync");
+    }
 
     /**
      * Waits until this process leads, and runs a task on the calling thread. If leadership is lost, the thread is interrupted,

@@ -31,4 +31,12 @@ public interface Hold extends AutoCloseable {
      */
     @Override
     void close();
+
+    /**
+     * Like {@link #close}, with a future. The hold is invalid at once. The future fails with {@link HoldLostException} if the hold
+     * was lost before. In other implementations than Coracle's, this by default runs {@code close} on the common pool.
+     */
+    default CompletableFuture<Void> closeAsync() {
+        return CompletableFuture.runAsync(this::close);
+    }
 }

@@ -25,7 +25,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Locks, elections, maps and counters that the processes of an application share. Three or five processes with disks {@link
+ * Locks, semaphores, elections, maps and counters that the processes of an application share. Three or five processes with disks {@link
  * #start} a member each, and any others {@link #connect}. Any thread may use a store and its structures.
  *
  * <pre>{@code
@@ -173,6 +173,26 @@ public interface Store extends AutoCloseable {
                     + getClass().getName() + " would escape; it must implement lockAt and electionAt");
         }
         return name;
+    }
+
+    /**
+     * The read-write lock of a name, which has nothing to do with the {@link #lock} of that name. Its keys are below {@code
+     * rwlock:name/}, with the name escaped.
+     *
+     * @throws UnsupportedOperationException by default; never in Coracle's own stores
+     */
+    default FencedReadWriteLock readWriteLock(String name) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not implement readWriteLock");
+    }
+
+    /**
+     * The semaphore of a name. Its keys are below {@code semaphore:name/}, with the name escaped.
+     *
+     * @param permits at least 1, and the same for all who use the semaphore at the same time
+     * @throws UnsupportedOperationException by default; never in Coracle's own stores
+     */
+    default FencedSemaphore semaphore(String name, int permits) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not implement semaphore");
     }
 
     /** The map of a name. An entry has the key {@code map:name/key}, with the name escaped and the entry's key as it is. */

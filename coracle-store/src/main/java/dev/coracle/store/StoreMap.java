@@ -4,12 +4,18 @@ import dev.coracle.RaftException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 
 /**
  * A replicated map with text keys. All methods are linearizable, and each request blocks for up to the request timeout. They throw {@link
  * StoreException} if the store refuses, and {@link RaftException} if the cluster fails; its certainty says whether a change may
  * have been made. No change is ever made twice. A method that sets a value without a TTL makes the entry permanent.
+ *
+ * <p>The methods that return a future do not block, and the future fails as they would. Calls that are pending at the same time
+ * take effect in any order, and cancelling a future does not take a change back. Callbacks may block, as with {@link Keys}. Values
+ * are decoded on the threads of callbacks, so a callback should call {@link #get} and not wait for {@link #getAsync}. In other
+ * implementations than Coracle's, these methods by default run the blocking ones on the common pool.
  *
  * @param <V> the values, which are never null
  */
@@ -63,4 +69,54 @@ public interface StoreMap<V> {
 
     /** Tells a listener the content, and then every change, in order. */
     Watch watch(Listener<V> listener);
+
+    /** Like {@link #get}, with a future. */
+    default CompletableFuture<Optional<V>> getAsync(String key) {
+        return CompletableFuture.supplyAsync(() -> get(key));
+    }
+
+    /** Like {@link #put(String, Object)}, with a future. */
+    default CompletableFuture<Void> putAsync(String key, V value) {
+        return CompletableFuture.runAsync(() -> put(key, value));
+    }
+
+    /** Like {@link #put(String, Object, Duration)}, with a future. */
+    default CompletableFuture<Void> putAsync(String key, V value, Duration ttl) {
+        return CompletableFuture.runAsync(() -> put(key, value, ttl));
+    }
+
+    /** Like {@link #putIfAbsent(String, Object)}, with a future. */
+    default CompletableFuture<Boolean> putIfAbsentAsync(String key, V value) {
+        return CompletableFuture.supplyAsync(() -> putIfAbsent(key, value));
+    }
+
+    /** Like {@link #putIfAbsent(String, Object, Duration)}, with a future. */
+    default CompletableFuture<Boolean> putIfAbsentAsync(String key, V value, Duration ttl) {
+        return CompletableFuture.supplyAsync(() -> putIfAbsent(key, value, ttl));
+    }
+
+    /** Like {@link #replace}, with a future. */
+    default CompletableFuture<Boolean> replaceAsync(String key, V expected, V value) {
+        return CompletableFuture.supplyAsync(() -> replace(key, expected, value));
+    }
+
+    /** Like {@link #compute}, with a future. The function runs where callbacks do. */
+    default CompletableFuture<Optional<V>> computeAsync(String key, UnaryOperator<Optional<V>> function) {
+        return CompletableFuture.supplyAsync(() -> compute(key, function));
+    }
+
+    /** Like {@link #remove}, with a future. */
+    default CompletableFuture<Boolean> removeAsync(String key) {
+        return CompletableFuture.supplyAsync(() -> remove(key));
+    }
+
+    /** Like {@link #size}, with a future. */
+    default CompletableFuture<Long> sizeAsync() {
+        return CompletableFuture.supplyAsync(this::size);
+    }
+
+    /** Like {@link #toMap}, with a future. */
+    default CompletableFuture<Map<String, V>> toMapAsync() {
+        return CompletableFuture.supplyAsync(this::toMap);
+    }
 }

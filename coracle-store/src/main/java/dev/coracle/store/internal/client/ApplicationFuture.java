@@ -16,7 +16,7 @@ public final class ApplicationFuture<T> extends CompletableFuture<T> {
     private final Executor callbacks;
 
     /** Done before this future is, or at the same time. The application cannot add callbacks to it. */
-    private final CompletableFuture<T> outcome = new CompletableFuture<>();
+    final CompletableFuture<T> outcome = new CompletableFuture<>();
 
     public ApplicationFuture(Executor callbacks) {
         this.callbacks = callbacks;

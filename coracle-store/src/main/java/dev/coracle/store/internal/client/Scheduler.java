@@ -139,6 +139,30 @@ public final class Scheduler implements AutoCloseable {
         return copy;
     }
 
+    /**
+     * The same for a value that somebody must release.
+     *
+     * @param onUndelivered runs if the copy ends without the value: the future has failed, or the application has cancelled or
+     *     completed the copy first. It must do no harm twice.
+     */
+    public <T> CompletableFuture<T> forApplication(CompletableFuture<T> future, Runnable onUndelivered) {
+        ApplicationFuture<T> copy = new ApplicationFuture<>(callbacks());
+        whenDone(future, () -> copy.publish(future));
+        whenDone(copy.outcome, () -> {
+            if (!haveSameValue(copy.outcome, future)) {
+                onUndelivered.run();
+            }
+        });
+        return copy;
+    }
+
+    private static boolean haveSameValue(CompletableFuture<?> done, CompletableFuture<?> other) {
+        return other.isDone()
+                && !other.isCompletedExceptionally()
+                && !done.isCompletedExceptionally()
+                && other.join().equals(done.join());
+    }
+
     private void register(Step step, Runnable arrange) {
         try {
             synchronized (this) {

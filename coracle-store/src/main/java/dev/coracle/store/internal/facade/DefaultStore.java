@@ -6,6 +6,8 @@ import dev.coracle.World;
 import dev.coracle.store.Counter;
 import dev.coracle.store.Election;
 import dev.coracle.store.FencedLock;
+import dev.coracle.store.FencedReadWriteLock;
+import dev.coracle.store.FencedSemaphore;
 import dev.coracle.store.Keys;
 import dev.coracle.store.Store;
 import dev.coracle.store.StoreActivity;
@@ -82,6 +84,16 @@ public final class DefaultStore implements Store {
     @Override
     public Election electionAt(String name) {
         return locks.election(Names.check(name), keys, watches);
+    }
+
+    @Override
+    public FencedReadWriteLock readWriteLock(String name) {
+        return locks.readWriteLock(Names.escape(name));
+    }
+
+    @Override
+    public FencedSemaphore semaphore(String name, int permits) {
+        return locks.semaphore(Names.escape(name), permits);
     }
 
     @Override

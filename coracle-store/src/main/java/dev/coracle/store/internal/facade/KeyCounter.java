@@ -9,6 +9,7 @@ import dev.coracle.store.Span;
 import dev.coracle.store.internal.client.Scheduler;
 import dev.coracle.store.internal.model.Names;
 import dev.coracle.store.internal.model.Numbers;
+import java.util.concurrent.CompletableFuture;
 
 /** The implementation of {@link Counter}. */
 final class KeyCounter implements Counter {
@@ -24,16 +25,31 @@ final class KeyCounter implements Counter {
 
     @Override
     public long add(long delta) {
-        Result.Txn result = scheduler.join(keys.txn(Op.all(new Op.Add(key, delta))));
-        return ((Result.Add) result.results().get(0)).value();
+        return scheduler.join(sum(delta));
+    }
+
+    @Override
+    public CompletableFuture<Long> addAsync(long delta) {
+        return scheduler.forApplication(sum(delta));
+    }
+
+    private CompletableFuture<Long> sum(long delta) {
+        return scheduler.map(
+                keys.txn(Op.all(new Op.Add(key, delta))),
+                result -> ((Result.Add) result.results().get(0)).value());
     }
 
     @Override
     public long get() {
-        return scheduler
-                .join(keys.get(Op.get(Span.of(key))))
-                .first()
-                .map(Numbers::parse)
-                .orElse(0L);
+        return valueOf(scheduler.join(keys.get(Op.get(Span.of(key)))));
+    }
+
+    @Override
+    public CompletableFuture<Long> getAsync() {
+        return new Continuation<Long>(scheduler).endWith(keys.get(Op.get(Span.of(key))), KeyCounter::valueOf);
+    }
+
+    private static long valueOf(Result.Get found) {
+        return found.first().map(Numbers::parse).orElse(0L);
     }
 }

@@ -8,6 +8,7 @@ import dev.coracle.store.Event;
 import dev.coracle.store.KeyValue;
 import dev.coracle.store.Keys;
 import dev.coracle.store.Op;
+import dev.coracle.store.Result;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreMap;
 import dev.coracle.store.Watch;
@@ -24,7 +25,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /** The implementation of {@link StoreMap}. */
 final class KeyMap<V> implements StoreMap<V> {
@@ -46,7 +49,12 @@ final class KeyMap<V> implements StoreMap<V> {
 
     @Override
     public Optional<V> get(String key) {
-        return read(key).map(this::valueOf);
+        return firstValue(scheduler.join(read(key)));
+    }
+
+    @Override
+    public CompletableFuture<Optional<V>> getAsync(String key) {
+        return new Continuation<Optional<V>>(scheduler).endWith(read(key), this::firstValue);
     }
 
     @Override
@@ -55,45 +63,119 @@ final class KeyMap<V> implements StoreMap<V> {
     }
 
     @Override
+    public CompletableFuture<Void> putAsync(String key, V value) {
+        return putAsync(putOf(key, value));
+    }
+
+    @Override
     public void put(String key, V value, Duration ttl) {
         var unused = scheduler.join(keys.put(putOf(key, value).withTtl(ttl)));
     }
 
     @Override
+    public CompletableFuture<Void> putAsync(String key, V value, Duration ttl) {
+        return putAsync(putOf(key, value).withTtl(ttl));
+    }
+
+    private CompletableFuture<Void> putAsync(Op.Put put) {
+        return scheduler.forApplication(scheduler.<Result.Put, Void>map(keys.put(put), done -> null));
+    }
+
+    @Override
     public boolean putIfAbsent(String key, V value) {
-        return runIfUnchanged(key, 0, putOf(key, value));
+        return scheduler.join(runIfUnchanged(key, 0, putOf(key, value)));
+    }
+
+    @Override
+    public CompletableFuture<Boolean> putIfAbsentAsync(String key, V value) {
+        return scheduler.forApplication(runIfUnchanged(key, 0, putOf(key, value)));
     }
 
     @Override
     public boolean putIfAbsent(String key, V value, Duration ttl) {
-        return runIfUnchanged(key, 0, putOf(key, value).withTtl(ttl));
+        return scheduler.join(runIfUnchanged(key, 0, putOf(key, value).withTtl(ttl)));
+    }
+
+    @Override
+    public CompletableFuture<Boolean> putIfAbsentAsync(String key, V value, Duration ttl) {
+        return scheduler.forApplication(runIfUnchanged(key, 0, putOf(key, value).withTtl(ttl)));
     }
 
     @Override
     public boolean replace(String key, V expected, V value) {
+        return update(key, replacing(key, expected, value));
+    }
+
+    @Override
+    public CompletableFuture<Boolean> replaceAsync(String key, V expected, V value) {
+        return updateAsync(key, replacing(key, expected, value));
+    }
+
+    private Function<Optional<V>, Decision<Boolean>> replacing(String key, V expected, V value) {
         Objects.requireNonNull(expected, "expected");
         Op.Put put = putOf(key, value);
-        for (long startNanos = scheduler.nanoTime(); ; requireTimeLeft(key, startNanos)) {
-            Optional<KeyValue> old = read(key);
-            if (old.isEmpty() || !Objects.deepEquals(valueOf(old.get()), expected)) {
-                return false;
-            }
-            if (runIfUnchanged(key, old.get().modRevision(), put)) {
-                return true;
-            }
-        }
+        return old -> old.isPresent() && Objects.deepEquals(old.get(), expected)
+                ? new Decision<>(put, true)
+                : new Decision<>(null, false);
     }
 
     @Override
     public Optional<V> compute(String key, UnaryOperator<Optional<V>> function) {
+        return update(key, computing(key, function));
+    }
+
+    @Override
+    public CompletableFuture<Optional<V>> computeAsync(String key, UnaryOperator<Optional<V>> function) {
+        return updateAsync(key, computing(key, function));
+    }
+
+    private Function<Optional<V>, Decision<Optional<V>>> computing(String key, UnaryOperator<Optional<V>> function) {
+        Objects.requireNonNull(function, "function");
+        return old -> {
+            Optional<V> value = function.apply(old);
+            return new Decision<>(value.isPresent() ? putOf(key, value.get()) : Op.delete(spanOf(key)), value);
+        };
+    }
+
+    /** What to do about a key's value, if anything, and what the call returns then. */
+    private record Decision<R>(@Nullable Op change, R result) {}
+
+    /** Reads, decides and writes, until no other change has come between. */
+    private <R> R update(String key, Function<Optional<V>, Decision<R>> decide) {
         for (long startNanos = scheduler.nanoTime(); ; requireTimeLeft(key, startNanos)) {
-            Optional<KeyValue> old = read(key);
-            Optional<V> value = function.apply(old.map(this::valueOf));
-            Op change = value.isPresent() ? putOf(key, value.get()) : Op.delete(spanOf(key));
-            if (runIfUnchanged(key, old.map(KeyValue::modRevision).orElse(0L), change)) {
-                return value;
+            Result.Get old = scheduler.join(read(key));
+            Decision<R> decision = decide.apply(firstValue(old));
+            if (scheduler.join(carryOut(key, old, decision))) {
+                return decision.result;
             }
         }
+    }
+
+    private <R> CompletableFuture<R> updateAsync(String key, Function<Optional<V>, Decision<R>> decide) {
+        Continuation<R> call = new Continuation<>(scheduler);
+        tryUpdate(key, decide, scheduler.nanoTime(), call);
+        return call.result;
+    }
+
+    private <R> void tryUpdate(
+            String key, Function<Optional<V>, Decision<R>> decide, long startNanos, Continuation<R> call) {
+        call.after(read(key), old -> {
+            Decision<R> decision = decide.apply(firstValue(old));
+            call.after(carryOut(key, old, decision), done -> {
+                if (done) {
+                    call.result.complete(decision.result);
+                } else {
+                    requireTimeLeft(key, startNanos);
+                    tryUpdate(key, decide, startNanos, call);
+                }
+            });
+        });
+    }
+
+    private CompletableFuture<Boolean> carryOut(String key, Result.Get old, Decision<?> decision) {
+        return decision.change == null
+                ? CompletableFuture.completedFuture(true)
+                : runIfUnchanged(key, old.first().map(KeyValue::modRevision).orElse(0L), decision.change);
     }
 
     private void requireTimeLeft(String key, long startNanos) {
@@ -107,19 +189,42 @@ final class KeyMap<V> implements StoreMap<V> {
 
     @Override
     public boolean remove(String key) {
-        return scheduler.join(keys.delete(Op.delete(spanOf(key)))).count() > 0;
+        return scheduler.join(delete(key));
+    }
+
+    @Override
+    public CompletableFuture<Boolean> removeAsync(String key) {
+        return scheduler.forApplication(delete(key));
+    }
+
+    private CompletableFuture<Boolean> delete(String key) {
+        return scheduler.map(keys.delete(Op.delete(spanOf(key))), deleted -> deleted.count() > 0);
     }
 
     @Override
     public long size() {
-        return scheduler
-                .join(keys.get(Op.get(Span.prefix(prefix)).withContent(Op.Get.Content.COUNT)))
-                .count();
+        return scheduler.join(count());
+    }
+
+    @Override
+    public CompletableFuture<Long> sizeAsync() {
+        return scheduler.forApplication(count());
+    }
+
+    private CompletableFuture<Long> count() {
+        return scheduler.map(
+                keys.get(Op.get(Span.prefix(prefix)).withContent(Op.Get.Content.COUNT)), Result.Get::count);
     }
 
     @Override
     public Map<String, V> toMap() {
         return mapOf(scheduler.join(keys.get(Op.get(Span.prefix(prefix)))).entries());
+    }
+
+    @Override
+    public CompletableFuture<Map<String, V>> toMapAsync() {
+        return new Continuation<Map<String, V>>(scheduler)
+                .endWith(keys.get(Op.get(Span.prefix(prefix))), all -> mapOf(all.entries()));
     }
 
     @Override
@@ -141,15 +246,17 @@ final class KeyMap<V> implements StoreMap<V> {
         return watch;
     }
 
-    private Optional<KeyValue> read(String key) {
-        return scheduler.join(keys.get(Op.get(spanOf(key)))).first();
+    private CompletableFuture<Result.Get> read(String key) {
+        return keys.get(Op.get(spanOf(key)));
     }
 
-    private boolean runIfUnchanged(String key, long modRevision, Op change) {
-        return scheduler
-                .join(keys.txn(
-                        Op.when(Compare.modRevision(spanOf(key), modRevision)).then(change)))
-                .succeeded();
+    private Optional<V> firstValue(Result.Get found) {
+        return found.first().map(this::valueOf);
+    }
+
+    private CompletableFuture<Boolean> runIfUnchanged(String key, long modRevision, Op change) {
+        return scheduler.map(
+                keys.txn(Op.when(Compare.modRevision(spanOf(key), modRevision)).then(change)), Result.Txn::succeeded);
     }
 
     private Op.Put putOf(String key, V value) {

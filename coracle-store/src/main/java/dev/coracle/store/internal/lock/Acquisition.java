@@ -1,10 +1,10 @@
 package dev.coracle.store.internal.lock;
 
 import com.google.protobuf.ByteString;
-import dev.coracle.store.Compare;
 import dev.coracle.store.Op;
 import dev.coracle.store.Result;
 import dev.coracle.store.Span;
+import dev.coracle.store.StoreException;
 import dev.coracle.store.internal.client.Failures;
 import dev.coracle.store.internal.client.LocalQueues;
 import dev.coracle.store.internal.client.Requests;
@@ -16,11 +16,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call that wants a lock. It queues a {@link Claim}, waits for its turn, and begins again if the claim is lost. If a step
+ * One call that wants a lock or a permit. It queues a {@link Claim}, waits for its turn, and begins again if the claim is lost. If a step
  * throws, the call fails and its claim is withdrawn.
  */
 final class Acquisition {
@@ -33,13 +32,14 @@ final class Acquisition {
     /** The timer keeps this object in memory, so it waits for a distant deadline in steps, which double from this one on. */
     private static final long FIRST_STEP_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** The claim that is first in the queue, with its create revision. */
+    /** The claim that holds, with the create revision of its key. */
     record Won(Claim claim, long token) {}
 
     /** Empty if the call has given up. Completing it from outside gives up, too. */
     final CompletableFuture<Optional<Won>> outcome = new CompletableFuture<>();
 
-    private final Span queue;
+    private final Admission admission;
+    private final Span rivals;
     private final ByteString value;
     private final long timeoutNanos;
     private final long startNanos;
@@ -47,7 +47,7 @@ final class Acquisition {
     private final Requests requests;
     private final Scheduler scheduler;
     private final LocalQueues localQueues;
-    private final LongSupplier numbers;
+    private final Claims claims;
     private final Consumer<Throwable> onError = Scheduler.failing(outcome);
 
     /** Written before {@link #outcome} is read, and read after that is completed, so that one side withdraws it. */
@@ -56,20 +56,21 @@ final class Acquisition {
     private volatile boolean answered;
 
     Acquisition(
-            Span queue,
+            Admission admission,
             ByteString value,
             long timeoutNanos,
             LeaseKeeper keeper,
             Requests requests,
             Scheduler scheduler,
-            LongSupplier numbers) {
-        this.queue = queue;
+            Claims claims) {
+        this.admission = admission;
         this.value = value;
         this.timeoutNanos = timeoutNanos;
         this.keeper = keeper;
         this.requests = requests;
         this.scheduler = scheduler;
-        this.numbers = numbers;
+        this.claims = claims;
+        rivals = admission.rivals();
         localQueues = requests.polls().localQueues();
         startNanos = scheduler.nanoTime();
     }
@@ -130,13 +131,8 @@ final class Acquisition {
     }
 
     private void enqueue(ProcessLease lease) {
-        String suffix = Long.toHexString(lease.id) + "-" + numbers.getAsLong();
-        Claim claim = new Claim(lease, queue.key().concat(ByteString.copyFromUtf8(suffix)), requests);
-        // A call that will not wait does not queue behind others.
-        Op.Txn txn = (timeoutNanos == 0 ? Op.when(Compare.absent(queue)) : Op.when())
-                .then(
-                        Op.put(claim.key, value).withLease(lease.id),
-                        Op.get(queue).withContent(Op.Get.Content.COUNT));
+        Claim claim = claims.create(lease, admission);
+        Op.Txn txn = admission.entry(Op.put(claim.waitingKey, value).withLease(lease.id), timeoutNanos != 0);
         if (outcome.isDone() || !lease.maybeAdd(claim)) {
             later(this::enqueue);
             return;
@@ -160,22 +156,28 @@ final class Acquisition {
             } else if (isCurrent(claim)) {
                 retryOrFail(failure, () -> beginAgain(claim));
             }
-        } else if (result.succeeded() && ((Result.Get) result.results().get(1)).count() == 1) {
-            win(claim, result.revision());
-        } else {
-            answered = true;
-            if (!maybeGiveUp()) {
-                awaitOlderOnes(claim, result.revision());
+            return;
+        }
+        try {
+            if (admission.isFree(result)) {
+                admit(claim, result.revision(), true);
+                return;
             }
+        } catch (StoreException refusal) {
+            outcome.completeExceptionally(refusal);
+        }
+        answered = true;
+        if (!maybeGiveUp()) {
+            awaitOlderOnes(claim, result.revision());
         }
     }
 
     /** Waits until the claim is the oldest one of this process in the queue. */
     private void awaitOlderOnes(Claim claim, long createRevision) {
-        Runnable leave = () -> localQueues.leave(queue, createRevision);
+        Runnable leave = () -> localQueues.leave(rivals, createRevision);
         // Arranged before it joins, so that no error can leave it there, in the way of the others.
         scheduler.whenDone(claim.lost, leave);
-        CompletableFuture<Boolean> oldest = localQueues.join(queue, createRevision);
+        CompletableFuture<Boolean> oldest = localQueues.join(rivals, createRevision);
         if (claim.lost.isDone()) {
             leave.run();
         } else {
@@ -188,7 +190,8 @@ final class Acquisition {
         if (!isCurrent(claim) || !claim.lease.isValid()) {
             return;
         }
-        CompletableFuture<Reply> poll = requests.polls().poll(new Request.AwaitTurn(queue, claim.key, createRevision));
+        CompletableFuture<Reply> poll =
+                requests.polls().poll(new Request.AwaitTurn(rivals, claim.waitingKey, createRevision));
         if (poll.isDone()) {
             // On a stack of its own, since a whole queue may end at once, each waiter waking the next.
             later(() -> takeTurn(claim, createRevision, poll));
@@ -204,12 +207,30 @@ final class Acquisition {
                     if (failure != null) {
                         retryOrFail(failure, () -> awaitTurn(claim, createRevision));
                     } else if (turn == Reply.Turn.FIRST) {
-                        win(claim, createRevision);
-                        localQueues.leave(queue, createRevision);
+                        admit(claim, createRevision, false);
+                        localQueues.leave(rivals, createRevision);
                     } else if (turn == Reply.Turn.GONE) {
                         beginAgain(claim);
                     } else {
                         awaitTurn(claim, createRevision);
+                    }
+                },
+                onError);
+    }
+
+    private void admit(Claim claim, long createRevision, boolean free) {
+        if (!isCurrent(claim)) {
+            return;
+        }
+        scheduler.whenDone(
+                admission.admit(claim, createRevision, free),
+                (token, failure) -> {
+                    if (failure != null) {
+                        retryOrFail(failure, () -> admit(claim, createRevision, free));
+                    } else if (token.isPresent()) {
+                        win(claim, token.getAsLong());
+                    } else {
+                        beginAgain(claim);
                     }
                 },
                 onError);

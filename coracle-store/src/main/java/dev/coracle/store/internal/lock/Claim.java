@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,13 +24,20 @@ import org.jspecify.annotations.Nullable;
  */
 final class Claim {
     final ProcessLease lease;
+
+    /** The key while the claim holds. */
     final ByteString key;
+
+    /** The key while it waits. Only a semaphore has another one than {@link #key}. */
+    final ByteString waitingKey;
 
     /** Completes with the reason when the claim has lost its place: when the lease is abandoned, or at the end of a withdrawal. */
     final CompletableFuture<String> lost = new CompletableFuture<>();
 
     private final Requests requests;
     private final Scheduler scheduler;
+    private final Throttle puts;
+    private final Throttle deletes;
 
     /** Whether the key was put. Completes once a put can no longer arrive, or the lease is abandoned. */
     private final CompletableFuture<Boolean> placed = new CompletableFuture<>();
@@ -37,9 +45,12 @@ final class Claim {
     private final CompletableFuture<Boolean> withdrawn = new CompletableFuture<>();
     private final AtomicBoolean withdrawing = new AtomicBoolean();
 
-    Claim(ProcessLease lease, ByteString key, Requests requests) {
+    Claim(ProcessLease lease, ByteString key, ByteString waitingKey, Requests requests, Throttle puts, Throttle deletes) {
         this.lease = lease;
         this.key = key;
+        this.waitingKey = waitingKey;
+        this.puts = puts;
+        this.deletes = deletes;
         this.requests = requests;
         scheduler = requests.scheduler();
     }
@@ -49,7 +60,10 @@ final class Claim {
         try {
             CompletableFuture<Result.Txn> result = new CompletableFuture<>();
             scheduler.whenDone(
-                    requests.once(new Request.Write(txn), ttl),
+                    puts.send(() -> withdrawing.get()
+                            ? CompletableFuture.failedFuture(
+                                    Failures.retryable(RaftException.Kind.TIMED_OUT, "the claim was withdrawn"))
+                            : requests.once(new Request.Write(txn), ttl)),
                     (reply, failure) -> onPlaced(reply, failure, result),
                     thrown -> onPlaced(null, RaftException.of(thrown), result));
             return result;
@@ -100,8 +114,12 @@ final class Claim {
             finish();
             return;
         }
+        Op[] both = Stream.of(key, waitingKey)
+                .distinct()
+                .map(own -> Op.delete(Span.of(own)))
+                .toArray(Op[]::new);
         scheduler.whenDone(
-                requests.once(new Request.Write(Op.all(Op.delete(Span.of(key)))), requests.timeout()),
+                deletes.send(() -> requests.once(new Request.Write(Op.all(both)), requests.timeout())),
                 (reply, failure) -> {
                     if (failure == null || !lease.isValid()) {
                         finish();

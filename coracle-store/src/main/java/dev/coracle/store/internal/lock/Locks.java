@@ -3,6 +3,9 @@ package dev.coracle.store.internal.lock;
 import com.google.protobuf.ByteString;
 import dev.coracle.store.Election;
 import dev.coracle.store.FencedLock;
+import dev.coracle.store.FencedReadWriteLock;
+import dev.coracle.store.FencedSemaphore;
+import dev.coracle.store.Hold;
 import dev.coracle.store.Keys;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreActivity;
@@ -18,11 +21,12 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The locks and elections of one process. Thread-safe. */
+/** The locks, elections and semaphores of one process. Thread-safe. */
 public final class Locks {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
@@ -33,7 +37,7 @@ public final class Locks {
     private final Scheduler scheduler;
     private final LeaseKeeper keeper;
     private final ThreadHolds threadHolds = new ThreadHolds();
-    private final AtomicLong claims = new AtomicLong();
+    private final Claims claims;
     private final AtomicInteger holders = new AtomicInteger();
     private final AtomicInteger waiters = new AtomicInteger();
     private final AtomicLong lostHolds = new AtomicLong();
@@ -41,16 +45,41 @@ public final class Locks {
     public Locks(Requests requests, Cluster cluster, Scheduler scheduler, Duration leaseTtl) {
         this.requests = requests;
         this.scheduler = scheduler;
+        claims = new Claims(requests);
         keeper = new LeaseKeeper(requests, cluster, scheduler, leaseTtl);
     }
 
     /** The lock whose keys are below {@code name/}. */
     public FencedLock lock(String name) {
-        return new QueuedLock(new Contest(name), threadHolds);
+        return new QueuedLock(exclusive(name), threadHolds);
+    }
+
+    private Contest exclusive(String name) {
+        Span queue = Span.prefix(Names.utf8("name", name + "/"));
+        return new Contest(new Turns(queue, queue));
+    }
+
+    /** @param name is escaped */
+    public FencedReadWriteLock readWriteLock(String name) {
+        String prefix = Names.READ_WRITE_LOCKS + name + "/";
+        Span all = Span.prefix(Names.utf8("name", prefix));
+        Span readers = Span.prefix(prefix + Names.READ);
+        Span writers = Span.prefix(prefix + Names.WRITE);
+        return new LockPair(
+                QueuedLock.forReaders(new Contest(new Turns(readers, writers)), threadHolds, writers),
+                QueuedLock.forWriters(new Contest(new Turns(writers, all)), threadHolds, readers));
+    }
+
+    private record LockPair(FencedLock readLock, FencedLock writeLock) implements FencedReadWriteLock {}
+
+    /** @param name is escaped */
+    public FencedSemaphore semaphore(String name, int permits) {
+        Permits admission = new Permits(name, permits, requests);
+        return new QueuedSemaphore(new Contest(admission), admission);
     }
 
     public Election election(String name, Keys keys, Watches watches) {
-        return new QueuedElection(new Contest(name), keys, watches, scheduler);
+        return new QueuedElection(exclusive(name), keys, watches, scheduler);
     }
 
     public StoreActivity activity(@Nullable StoreStatus status) {
@@ -68,10 +97,14 @@ public final class Locks {
 
     /** The queue of one name. */
     final class Contest {
+        /** The prefix of the holders' keys. */
         final Span queue;
 
-        private Contest(String name) {
-            queue = Span.prefix(Names.utf8("name", name + "/"));
+        private final Admission admission;
+
+        private Contest(Admission admission) {
+            this.admission = admission;
+            queue = admission.holders();
         }
 
         /** Waits for the turn of a new key with a value. */
@@ -109,8 +142,45 @@ public final class Locks {
             }
         }
 
+        /** Waits for the turn without a thread, until the application ends the future. */
+        CompletableFuture<Hold> enterAsync(ByteString value) {
+            return enterAsync(value, Acquisition.FOREVER, Optional::orElseThrow);
+        }
+
+        /** The same up to a time. */
+        CompletableFuture<Optional<Hold>> enterAsync(ByteString value, Duration timeout) {
+            return enterAsync(value, nanosOf(timeout), hold -> hold.map(Hold.class::cast));
+        }
+
+        private <T> CompletableFuture<T> enterAsync(
+                ByteString value, long timeoutNanos, Function<Optional<QueuedHold>, T> result) {
+            Acquisition acquisition = newAcquisition(value, timeoutNanos);
+            CompletableFuture<Optional<QueuedHold>> held = scheduler.map(acquisition.outcome, this::holdOf);
+            try {
+                CompletableFuture<T> shown =
+                        scheduler.forApplication(scheduler.map(held, result), () -> discard(acquisition, held));
+                begin(acquisition);
+                return shown;
+            } catch (Error thrown) {
+                discard(acquisition, held);
+                throw thrown;
+            }
+        }
+
+        /** Ends a call whose hold the application will never get, however far it has come. It does no harm twice. */
+        private void discard(Acquisition acquisition, CompletableFuture<Optional<QueuedHold>> held) {
+            acquisition.outcome.cancel(false);
+            scheduler.whenDone(held, () -> {
+                if (held.isCompletedExceptionally()) {
+                    abort(acquisition);
+                } else if (held.join().isPresent()) {
+                    var unused = held.join().get().giveUp();
+                }
+            });
+        }
+
         private Acquisition newAcquisition(ByteString value, long timeoutNanos) {
-            return new Acquisition(queue, value, timeoutNanos, keeper, requests, scheduler, claims::incrementAndGet);
+            return new Acquisition(admission, value, timeoutNanos, keeper, requests, scheduler, claims);
         }
 
         private void begin(Acquisition acquisition) {
@@ -120,7 +190,11 @@ public final class Locks {
         }
 
         private Optional<QueuedHold> finish(Acquisition acquisition) {
-            return scheduler.join(acquisition.outcome).map(won -> {
+            return holdOf(scheduler.join(acquisition.outcome));
+        }
+
+        private Optional<QueuedHold> holdOf(Optional<Acquisition.Won> outcome) {
+            return outcome.map(won -> {
                 QueuedHold hold = new QueuedHold(won, scheduler, requests.timeout(), reason -> onEnd(won, reason));
                 holders.incrementAndGet();
                 return hold;

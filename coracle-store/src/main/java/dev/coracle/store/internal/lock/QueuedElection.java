@@ -22,6 +22,7 @@ import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -51,6 +52,16 @@ final class QueuedElection implements Election {
     @Override
     public Optional<Hold> tryCampaign(String value, Duration timeout) throws InterruptedException {
         return contest.enter(Names.utf8("value", value), Locks.nanosOf(timeout)).map(Hold.class::cast);
+    }
+
+    @Override
+    public CompletableFuture<Hold> campaignAsync(String value) {
+        return contest.enterAsync(Names.utf8("value", value));
+    }
+
+    @Override
+    public CompletableFuture<Optional<Hold>> tryCampaignAsync(String value, Duration timeout) {
+        return contest.enterAsync(Names.utf8("value", value), timeout);
     }
 
     @Override

@@ -84,8 +84,29 @@ final class QueuedHold implements Hold {
         }
     }
 
-    /** Ends the hold before its key is deleted. Returns false if it was lost. */
+    @Override
+    public CompletableFuture<Void> closeAsync() {
+        if (!closed.compareAndSet(false, true)) {
+            return CompletableFuture.completedFuture(null);
+        }
+        CompletableFuture<Boolean> withdrawn = giveUp();
+        return end.join().isPresent()
+                ? CompletableFuture.failedFuture(lostException())
+                : scheduler.forApplication(scheduler.<Boolean, Void>map(withinTimeout(withdrawn), done -> null));
+    }
+
+    /** Gives the hold up, and waits for the cluster unless it was lost. Returns false if it was. */
     boolean release() {
+        CompletableFuture<Boolean> withdrawn = giveUp();
+        boolean held = end.join().isEmpty();
+        if (held) {
+            var unused = scheduler.join(withinTimeout(withdrawn));
+        }
+        return held;
+    }
+
+    /** Ends the hold before its key is deleted. Does not block, and does no harm twice. */
+    CompletableFuture<Boolean> giveUp() {
         CompletableFuture<Boolean> withdrawn;
         try {
             end.complete(claim.lease.isValid() ? Optional.empty() : Optional.of(claim.lease.lossReason()));
@@ -93,13 +114,13 @@ final class QueuedHold implements Hold {
             end.complete(Optional.empty());
             withdrawn = claim.withdraw();
         }
-        boolean held = end.join().isEmpty();
-        if (held) {
-            CompletableFuture<Boolean> done = withdrawn.copy();
-            endAt(scheduler.nanoTime() + releaseTimeout.toNanos(), done);
-            var unused = scheduler.join(done);
-        }
-        return held;
+        return withdrawn;
+    }
+
+    private CompletableFuture<Boolean> withinTimeout(CompletableFuture<Boolean> withdrawn) {
+        CompletableFuture<Boolean> done = withdrawn.copy();
+        endAt(scheduler.nanoTime() + releaseTimeout.toNanos(), done);
+        return done;
     }
 
     private void endAt(long deadlineNanos, CompletableFuture<Boolean> done) {

@@ -3,20 +3,42 @@ package dev.coracle.store.internal.lock;
 import com.google.protobuf.ByteString;
 import dev.coracle.store.FencedLock;
 import dev.coracle.store.Hold;
+import dev.coracle.store.Span;
 import dev.coracle.store.internal.model.Names;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
+import org.jspecify.annotations.Nullable;
 
 /** The implementation of {@link FencedLock}. */
 final class QueuedLock implements FencedLock {
     private final Locks.Contest contest;
     private final ThreadHolds threads;
 
+    /** The other half of a read-write lock. Invariant: a thread that has both halves has one hold, which is the writer's. */
+    private final @Nullable Span otherHalf;
+
+    private final boolean forReaders;
+
     QueuedLock(Locks.Contest contest, ThreadHolds threads) {
+        this(contest, threads, null, false);
+    }
+
+    private QueuedLock(Locks.Contest contest, ThreadHolds threads, @Nullable Span otherHalf, boolean forReaders) {
         this.contest = contest;
         this.threads = threads;
+        this.otherHalf = otherHalf;
+        this.forReaders = forReaders;
+    }
+
+    static QueuedLock forReaders(Locks.Contest contest, ThreadHolds threads, Span writers) {
+        return new QueuedLock(contest, threads, writers, true);
+    }
+
+    static QueuedLock forWriters(Locks.Contest contest, ThreadHolds threads, Span readers) {
+        return new QueuedLock(contest, threads, readers, false);
     }
 
     @Override
@@ -27,6 +49,16 @@ final class QueuedLock implements FencedLock {
     @Override
     public Optional<Hold> tryAcquire(Duration timeout) throws InterruptedException {
         return contest.enter(ByteString.EMPTY, Locks.nanosOf(timeout)).map(Hold.class::cast);
+    }
+
+    @Override
+    public CompletableFuture<Hold> acquireAsync() {
+        return contest.enterAsync(ByteString.EMPTY);
+    }
+
+    @Override
+    public CompletableFuture<Optional<Hold>> tryAcquireAsync(Duration timeout) {
+        return contest.enterAsync(ByteString.EMPTY, timeout);
     }
 
     @Override
@@ -63,11 +95,22 @@ final class QueuedLock implements FencedLock {
 
     private boolean maybeReenter() {
         Optional<QueuedHold> own = threads.of(contest.queue);
+        if (own.isEmpty()) {
+            own = ofOtherHalf();
+            if (own.isPresent() && !forReaders) {
+                throw new IllegalMonitorStateException("this thread has the read lock, so it would wait for itself at "
+                        + this + "; unlock the read lock first");
+            }
+        }
         if (own.isPresent() && !own.get().isValid()) {
             throw own.get().lostException();
         }
         own.ifPresent(hold -> threads.enter(contest.queue, hold));
         return own.isPresent();
+    }
+
+    private Optional<QueuedHold> ofOtherHalf() {
+        return otherHalf == null ? Optional.empty() : threads.of(otherHalf);
     }
 
     private boolean maybeOwn(Optional<QueuedHold> hold) {
@@ -87,7 +130,8 @@ final class QueuedLock implements FencedLock {
     public void unlock() {
         QueuedHold hold = threads.of(contest.queue)
                 .orElseThrow(() -> new IllegalMonitorStateException("this thread has not locked " + this));
-        if (threads.leave(contest.queue)) {
+        boolean stillNeeded = ofOtherHalf().isPresent();
+        if (threads.leave(contest.queue) && !stillNeeded) {
             hold.close();
         } else if (!hold.isValid()) {
             throw hold.lostException();

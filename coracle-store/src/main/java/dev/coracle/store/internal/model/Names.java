@@ -6,6 +6,14 @@ import java.util.Objects;
 
 /** Turns the application's texts into keys. */
 public final class Names {
+    // Parts of keys. Processes of all versions must agree on them.
+    public static final String READ_WRITE_LOCKS = "rwlock:";
+    public static final String READ = "read/";
+    public static final String WRITE = "write/";
+    public static final String SEMAPHORES = "semaphore:";
+    public static final String WAITING = "wait/";
+    public static final String HELD = "held/";
+
     private static final int MAX_NAME_CHARS = 1024;
     private static final int MAX_QUOTED_BYTES = 100;
 

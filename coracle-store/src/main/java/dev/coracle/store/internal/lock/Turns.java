@@ -1,0 +1,37 @@
+package dev.coracle.store.internal.lock;
+
+import dev.coracle.store.Compare;
+import dev.coracle.store.Op;
+import dev.coracle.store.Result;
+import dev.coracle.store.Span;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The admission to a lock: a key holds as soon as no rival is older, and its create revision is the token. The rivals of a reader
+ * are the writers, and those of a writer or a plain lock are all keys of the lock.
+ */
+record Turns(Span holders, Span rivals) implements Admission {
+    @Override
+    public Span waiters() {
+        return holders;
+    }
+
+    @Override
+    public Op.Txn entry(Op.Put put, boolean waits) {
+        // A call that will not wait does not queue behind others.
+        return (waits ? Op.when() : Op.when(Compare.absent(rivals)))
+                .then(put, Op.get(rivals).withContent(Op.Get.Content.COUNT));
+    }
+
+    @Override
+    public boolean isFree(Result.Txn entered) {
+        long own = rivals.contains(holders.key()) ? 1 : 0;
+        return entered.succeeded() && ((Result.Get) entered.results().get(1)).count() == own;
+    }
+
+    @Override
+    public CompletableFuture<OptionalLong> admit(Claim claim, long createRevision, boolean free) {
+        return CompletableFuture.completedFuture(OptionalLong.of(createRevision));
+    }
+}

@@ -1,0 +1,65 @@
+package dev.coracle.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.extension.AfterAllCallback;
+import org.junit.jupiter.api.extension.BeforeAllCallback;
+import org.junit.jupiter.api.extension.ExtensionContext;
+
+/** A real member and a connected process, which the tests of a class share. */
+final class OneMember implements BeforeAllCallback, AfterAllCallback {
+    private static final Duration PATIENT = Duration.ofSeconds(60);
+
+    private final Store.Builder builder =
+            Store.builder().requestTimeout(PATIENT).leaseTtl(PATIENT);
+    private @Nullable Store member;
+    private @Nullable Store client;
+
+    @Override
+    public void beforeAll(ExtensionContext context) throws Exception {
+        member = builder.start(first -> first.raftAddress("127.0.0.1:0").inMemory());
+        client = connect();
+    }
+
+    @Override
+    public void afterAll(ExtensionContext context) {
+        client().close();
+        member().close();
+    }
+
+    Store member() {
+        return Objects.requireNonNull(member);
+    }
+
+    Store client() {
+        return Objects.requireNonNull(client);
+    }
+
+    Store connect() {
+        return builder.connect(connection ->
+                connection.addresses(member().member().orElseThrow().raftAddress()));
+    }
+
+    List<KeyValue> entries(String prefix) {
+        return member().keys().get(Op.get(Span.prefix(prefix))).join().entries();
+    }
+
+    void awaitKeys(String prefix, long count) {
+        Op.Get get = Op.get(Span.prefix(prefix)).withContent(Op.Get.Content.COUNT);
+        await(() -> member().keys().get(get).join().count() == count);
+    }
+
+    /** Waits until a condition holds, or the test's timeout interrupts it. */
+    static void await(BooleanSupplier condition) {
+        while (!condition.getAsBoolean()) {
+            assertThat(Thread.currentThread().isInterrupted()).isFalse();
+            LockSupport.parkNanos(1_000_000);
+        }
+    }
+}
