@@ -172,5 +172,17 @@ public enum Invariant {
      * the smallest heap that it knows of. A full store still lets clients delete keys, and afterwards accepts new data
      * again.
      */
-    STATE_FITS_HEAPS
+    STATE_FITS_HEAPS,
+    /**
+     * While a client validly holds the write lock of a read-write lock, no other client validly holds its read lock or
+     * its write lock. The exceptions are those of {@link #ONE_VALID_HOLD}.
+     */
+    WRITERS_ARE_ALONE,
+    /**
+     * A semaphore never has more valid holds than permits, and all its holders agree on the number of permits. The
+     * exceptions are those of {@link #ONE_VALID_HOLD}.
+     */
+    PERMITS_SUFFICE,
+    /** A request for a lock or a permit leaves no key behind when its future is cancelled, at whatever moment. */
+    CANCELLING_FREES
 }

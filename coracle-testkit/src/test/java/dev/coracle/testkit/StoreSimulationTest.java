@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.coracle.store.Counter;
 import dev.coracle.store.Election;
 import dev.coracle.store.FencedLock;
+import dev.coracle.store.FencedReadWriteLock;
+import dev.coracle.store.FencedSemaphore;
 import dev.coracle.store.Hold;
 import dev.coracle.store.Keys;
 import dev.coracle.store.Store;
@@ -50,6 +52,8 @@ class StoreSimulationTest {
         List<String> calls = PublicCalls.of(
                 Store.class,
                 FencedLock.class,
+                FencedReadWriteLock.class,
+                FencedSemaphore.class,
                 Hold.class,
                 Election.class,
                 StoreMap.class,

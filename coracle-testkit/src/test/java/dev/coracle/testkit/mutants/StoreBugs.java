@@ -38,6 +38,24 @@ final class StoreBugs {
                     "(won, failure) -> withdrawUnlessWon()",
                     "(won, failure) -> current.set(null)"),
             bug(
+                    "a writer waits only for writers",
+                    Invariant.WRITERS_ARE_ALONE,
+                    "lock/Locks.java",
+                    "new Turns(writers, all)",
+                    "new Turns(writers, writers)"),
+            bug(
+                    "the first waiter takes a permit when none is left",
+                    Invariant.PERMITS_SUFFICE,
+                    "lock/Permits.java",
+                    "countOf(result) < permits",
+                    "countOf(result) <= permits"),
+            bug(
+                    "a cancelled future gets its lock all the same",
+                    Invariant.CANCELLING_FREES,
+                    "lock/Locks.java",
+                    "() -> discard(acquisition, held)",
+                    "() -> {}"),
+            bug(
                     "a grant waits for a leader that was replaced",
                     Invariant.LOCKS_FOLLOW_THE_LEADER,
                     "lock/LeaseKeeper.java",

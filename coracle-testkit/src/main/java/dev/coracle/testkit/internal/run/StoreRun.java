@@ -236,8 +236,10 @@ public final class StoreRun implements SeedRun {
         storeProcesses.connected().stream().limit(1).forEach(storeProcesses::kill);
         requireDeadHoldersGone();
         awaitNone(Invariant.LOCKS_BECOME_FREE, "keys stay in the queues of locks", users::abandonedKeys);
+        awaitNone(Invariant.CANCELLING_FREES, "keys stay that nobody holds", users::keysOfCancelled);
         awaitNone(Invariant.EVERY_REQUEST_ENDS, "calls do not end", cluster.calls()::pending);
         awaitNone(Invariant.LOCKS_BECOME_FREE, "the last calls have left keys behind", users::abandonedKeys);
+        awaitNone(Invariant.CANCELLING_FREES, "the last calls have left keys behind", users::keysOfCancelled);
         awaitNone(Invariant.KEYS_EXPIRE, "keys outlive their time", users::expiringKeys);
         awaitNone(Invariant.WATCHES_COMPLETE, "watches do not catch up", users::laggingWatches);
         steps.recover(processes.time().plus(Timing.RECOVERY_LIMIT).toNanos());

@@ -101,25 +101,41 @@ final class Holds {
     }
 
     void onAcquired(AcquiredHold held) {
-        context.note(held + " is acquired");
-        highestToken = Math.max(highestToken, held.hold.token());
-        boolean exists = held.user.journal.keys().get(held.key()) != null;
-        if (isExclusive(held) && held.isValid()) {
-            if (!exists) {
-                context.violated(Invariant.ONE_VALID_HOLD, held + " is valid, and has no key");
-            }
-            byKey.values().stream()
-                    .filter(other -> other.lock.equals(held.lock) && isExclusive(other) && other.isValid())
-                    .forEach(other ->
-                            context.violated(Invariant.ONE_VALID_HOLD, held + " and " + other + " are both valid"));
-        }
-        if (exists) {
-            byKey.put(held.key(), held);
+        for (AcquiredHold other : track(held)) {
+            context.violated(Invariant.ONE_VALID_HOLD, held + " and " + other + " are both valid");
         }
         write(held);
     }
 
-    private boolean isExclusive(AcquiredHold held) {
+    /**
+     * Begins to check a new hold against its key and its lease. Returns the other holds of its structure that are valid
+     * at the same time, without those that a fault has exempted from the rules.
+     */
+    List<AcquiredHold> track(AcquiredHold held) {
+        context.note(held + " is acquired");
+        highestToken = Math.max(highestToken, held.hold.token());
+        boolean exists = held.user.journal.keys().get(held.key()) != null;
+        List<AcquiredHold> others = List.of();
+        if (isExclusive(held) && held.isValid()) {
+            if (!exists) {
+                context.violated(Invariant.ONE_VALID_HOLD, held + " is valid, and has no key");
+            }
+            others = byKey.values().stream()
+                    .filter(other -> other.lock.equals(held.lock) && isExclusive(other) && other.isValid())
+                    .toList();
+        }
+        if (exists) {
+            byKey.put(held.key(), held);
+        }
+        return others;
+    }
+
+    /** Tells whether tokens may have fallen, because a cluster was restored with a calendar that had gone back. */
+    boolean hasCalendarGoneBack() {
+        return calendarWentBack;
+    }
+
+    boolean isExclusive(AcquiredHold held) {
         return exclusive && ownKeys.contains(held.key());
     }
 

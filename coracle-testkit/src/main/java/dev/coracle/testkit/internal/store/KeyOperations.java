@@ -59,12 +59,17 @@ final class KeyOperations {
         String name = "entry " + ++names;
         Duration ttl = anyTtl(random);
         keepUntil(keyOf(name), context.nowNanos(), ttl);
-        if (random.nextBoolean()) {
-            user.request("StoreMap.put/3", () -> {
-                map.put(name, "", ttl);
-                return true;
-            });
-        } else if (!user.request("StoreMap.putIfAbsent/3", () -> map.putIfAbsent(name, "", ttl))) {
+        boolean isSet = switch (random.nextInt(4)) {
+            case 0 ->
+                user.request("StoreMap.put/3", () -> {
+                    map.put(name, "", ttl);
+                    return true;
+                });
+            case 1 -> user.join("StoreMap.putAsync/3", map.putAsync(name, "", ttl).thenApply(nothing -> true));
+            case 2 -> user.request("StoreMap.putIfAbsent/3", () -> map.putIfAbsent(name, "", ttl));
+            default -> user.join("StoreMap.putIfAbsentAsync/3", map.putIfAbsentAsync(name, "", ttl));
+        };
+        if (!isSet) {
             context.violated(
                     Invariant.LINEARIZABILITY, user + " is told that the new key \"" + name + "\" has a value");
         }

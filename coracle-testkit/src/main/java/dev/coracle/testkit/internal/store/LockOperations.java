@@ -41,7 +41,7 @@ final class LockOperations {
      * The minimum time that a call such as {@code tryAcquire} may wait for its first answer from the cluster. The call
      * may wait this long even if its caller passed a shorter timeout.
      */
-    private static final Duration FIRST_ANSWER_LIMIT = Duration.ofSeconds(2);
+    static final Duration FIRST_ANSWER_LIMIT = Duration.ofSeconds(2);
 
     private static final Duration SHORT_WORK = Duration.ofMillis(20);
 
@@ -95,7 +95,7 @@ final class LockOperations {
 
     private void tryAcquire(User user, SplittableRandom random) throws InterruptedException {
         String name = anyLock(random);
-        Duration timeout = anyTimeout(random);
+        Duration timeout = anyTimeout(rules, random);
         use(
                 user,
                 name,
@@ -133,7 +133,7 @@ final class LockOperations {
     private void campaign(User user, SplittableRandom random) throws InterruptedException {
         Election election = user.local("Store.electionAt/1", user.store.electionAt(ELECTION));
         String value = "candidate " + ++values;
-        Duration timeout = anyTimeout(random);
+        Duration timeout = anyTimeout(rules, random);
         use(
                 user,
                 ELECTION,
@@ -190,12 +190,12 @@ final class LockOperations {
             }
             work(held.get(), random);
         } finally {
-            release(held.get(), "FencedLock.unlock/0", lock::unlock);
+            release(context, rules, held.get(), "FencedLock.unlock/0", lock::unlock);
         }
     }
 
     private boolean enter(User user, FencedLock lock, SplittableRandom random) throws InterruptedException {
-        long timeoutNanos = anyTimeout(random).toNanos();
+        long timeoutNanos = anyTimeout(rules, random).toNanos();
         return switch (random.nextInt(4)) {
             case 0 -> user.call("FencedLock.tryLock/0", FIRST_ANSWER_LIMIT, lock::tryLock);
             case 1 ->
@@ -263,7 +263,7 @@ final class LockOperations {
             try {
                 work(held.get(), random);
             } finally {
-                release(held.get(), "Hold.close/0", held.get().hold()::close);
+                release(context, rules, held.get(), "Hold.close/0", held.get().hold()::close);
             }
         }
     }
@@ -303,7 +303,9 @@ final class LockOperations {
         }
     }
 
-    private void release(Holds.AcquiredHold held, String call, Runnable release) throws InterruptedException {
+    /** Releases a hold, and checks that the call throws exactly if the hold was lost. */
+    static void release(UserContext context, Users.Rules rules, Holds.AcquiredHold held, String call, Runnable release)
+            throws InterruptedException {
         User user = held.user();
         if (user.process.hasEnded()) {
             return;
@@ -320,10 +322,14 @@ final class LockOperations {
                 return true;
             }
         });
-        require(
-                threw != valid,
-                call + (threw ? " throws for the valid " : " does not throw for the lost ") + held.hold());
-        require(!held.isValid(), held + " is valid after " + call);
+        if (threw == valid) {
+            context.violated(
+                    Invariant.STORE_CONTRACT,
+                    call + (threw ? " throws for the valid " : " does not throw for the lost ") + held.hold());
+        }
+        if (held.isValid()) {
+            context.violated(Invariant.STORE_CONTRACT, held + " is valid after " + call);
+        }
     }
 
     // ---- operations on other users' holds
@@ -360,7 +366,7 @@ final class LockOperations {
         return LOCKS.get(random.nextInt(LOCKS.size()));
     }
 
-    private Duration anyTimeout(SplittableRandom random) {
+    static Duration anyTimeout(Users.Rules rules, SplittableRandom random) {
         return random.nextInt(4) == 0
                 ? Duration.ZERO
                 : Duration.ofNanos(random.nextLong(rules.ttl().toNanos()));

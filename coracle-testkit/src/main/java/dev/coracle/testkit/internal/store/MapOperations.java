@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 
 /**
  * Performs random client operations on a map and a counter in the store, and records the operations in histories for
@@ -51,7 +52,7 @@ final class MapOperations {
                 this::add,
                 this::add,
                 this::add,
-                (user, random) -> readCounter(user));
+                (user, random) -> readCounter(user, random.nextBoolean()));
     }
 
     static StoreMap<String> mapOf(User user, String name) {
@@ -62,46 +63,62 @@ final class MapOperations {
         StoreMap<String> map = mapOf(user, user.generation.name);
         String key = user.generation.name + "-" + random.nextInt(KEYS);
         String value = "<" + ++values + ">";
+        boolean async = random.nextBoolean();
         switch (random.nextInt(7)) {
             case 0 ->
-                record(user, "StoreMap.put/2", new MapModel.Input(MapModel.Kind.PUT, key, "", value), () -> {
-                    map.put(key, value);
+                record(user, "StoreMap.put/2", async, new MapModel.Input(MapModel.Kind.PUT, key, "", value), () -> {
+                    if (async) {
+                        user.resultOf(map.putAsync(key, value));
+                    } else {
+                        map.put(key, value);
+                    }
                     return "";
                 });
             case 1 ->
                 record(
                         user,
                         "StoreMap.putIfAbsent/2",
+                        async,
                         new MapModel.Input(MapModel.Kind.REPLACE, key, "", value),
-                        () -> String.valueOf(map.putIfAbsent(key, value)));
+                        () -> Boolean.toString(
+                                async ? user.resultOf(map.putIfAbsentAsync(key, value)) : map.putIfAbsent(key, value)));
             case 2 -> {
                 String expected = Journal.content(user.journal.keys(), user.generation.mapSpan())
                         .getOrDefault(key, "other");
                 record(
                         user,
                         "StoreMap.replace/3",
+                        async,
                         new MapModel.Input(MapModel.Kind.REPLACE, key, expected, value),
-                        () -> String.valueOf(map.replace(key, expected, value)));
+                        () -> Boolean.toString(
+                                async
+                                        ? user.resultOf(map.replaceAsync(key, expected, value))
+                                        : map.replace(key, expected, value)));
             }
-            case 3 ->
+            case 3 -> {
+                UnaryOperator<Optional<String>> append = old -> Optional.of(old.orElse("") + value);
                 record(
                         user,
                         "StoreMap.compute/2",
+                        async,
                         new MapModel.Input(MapModel.Kind.APPEND, key, "", value),
-                        () -> map.compute(key, old -> Optional.of(old.orElse("") + value))
+                        () -> (async ? user.resultOf(map.computeAsync(key, append)) : map.compute(key, append))
                                 .orElseThrow());
+            }
             case 4 ->
                 record(
                         user,
                         "StoreMap.remove/1",
+                        async,
                         new MapModel.Input(MapModel.Kind.REMOVE, key, "", ""),
-                        () -> String.valueOf(map.remove(key)));
+                        () -> Boolean.toString(async ? user.resultOf(map.removeAsync(key)) : map.remove(key)));
             default ->
                 record(
                         user,
                         "StoreMap.get/1",
+                        async,
                         new MapModel.Input(MapModel.Kind.GET, key, "", ""),
-                        () -> map.get(key).orElse(""));
+                        () -> (async ? user.resultOf(map.getAsync(key)) : map.get(key)).orElse(""));
         }
     }
 
@@ -114,8 +131,14 @@ final class MapOperations {
         Span span = user.generation.mapSpan();
         int from = user.journal.newest();
         boolean counts = random.nextBoolean();
-        Object seen =
-                counts ? user.request("StoreMap.size/0", map::size) : user.request("StoreMap.toMap/0", map::toMap);
+        Object seen;
+        if (random.nextBoolean()) {
+            seen = counts ? user.request("StoreMap.size/0", map::size) : user.request("StoreMap.toMap/0", map::toMap);
+        } else {
+            seen = counts
+                    ? user.join("StoreMap.sizeAsync/0", map.sizeAsync())
+                    : user.join("StoreMap.toMapAsync/0", map.toMapAsync());
+        }
         Predicate<Keyspace> fits = keys ->
                 seen.equals(counts ? (Object) (long) keys.ascending(span).size() : Journal.content(keys, span));
         if (user.journal.where(from, fits).findAny().isEmpty()) {
@@ -127,34 +150,39 @@ final class MapOperations {
 
     private void add(User user, SplittableRandom random) throws InterruptedException {
         long delta = 1L + random.nextInt(1_000_000);
+        boolean async = random.nextBoolean();
+        var counter = user.local("Store.counter/1", user.store.counter(user.generation.name));
         record(
                 user.generation.counterHistory,
                 user,
                 "Counter.add/1",
+                async,
                 Counter.add(delta),
-                () -> user.local("Store.counter/1", user.store.counter(user.generation.name))
-                        .add(delta));
+                () -> async ? user.resultOf(counter.addAsync(delta)) : counter.add(delta));
     }
 
-    void readCounter(User user) throws InterruptedException {
+    void readCounter(User user, boolean async) throws InterruptedException {
+        var counter = user.store.counter(user.generation.name);
         record(
                 user.generation.counterHistory,
                 user,
                 "Counter.get/0",
+                async,
                 Counter.read(),
-                user.store.counter(user.generation.name)::get);
+                () -> async ? user.resultOf(counter.getAsync()) : counter.get());
     }
 
-    private void record(User user, String name, MapModel.Input input, User.Call<String> call)
+    private void record(User user, String name, boolean async, MapModel.Input input, User.Call<String> call)
             throws InterruptedException {
-        record(history, user, name, input, call);
+        record(history, user, name, async, input, call);
     }
 
-    private <I, O> void record(History<I, O> into, User user, String name, I input, User.Call<O> call)
+    /** @param name the blocking method; with {@code async}, the call uses its counterpart that returns a future */
+    private <I, O> void record(History<I, O> into, User user, String name, boolean async, I input, User.Call<O> call)
             throws InterruptedException {
         int operation = into.invoke(user.toString(), input, context.nowNanos());
         try {
-            O output = user.request(name, RETRYING.contains(name) ? 3 : 1, call);
+            O output = user.request(async ? name.replace("/", "Async/") : name, RETRYING.contains(name) ? 3 : 1, call);
             if (!user.generation.isOver) {
                 into.ok(operation, output, context.nowNanos());
             }

@@ -77,14 +77,17 @@ final class User {
      * timeout. If the call failed, throws its exception.
      */
     <T> T join(String name, CompletableFuture<T> future) throws InterruptedException {
-        return request(name, () -> {
-            process.await(future);
-            try {
-                return future.join();
-            } catch (CompletionException e) {
-                throw e.getCause() instanceof RuntimeException cause ? cause : e;
-            }
-        });
+        return request(name, () -> resultOf(future));
+    }
+
+    /** Waits for a future, and returns its result or throws its exception. */
+    <T> T resultOf(CompletableFuture<T> future) throws InterruptedException {
+        process.await(future);
+        try {
+            return future.join();
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof RuntimeException cause ? cause : e;
+        }
     }
 
     /**

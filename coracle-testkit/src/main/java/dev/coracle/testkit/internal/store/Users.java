@@ -81,7 +81,8 @@ public final class Users {
         fills = new FillOperations(context);
         List<User.Operation> filling = rules.smallHeaps ? fills.all() : List.of();
         LockOperations locks = new LockOperations(context, holds, rules, () -> !active);
-        operations = Stream.of(locks.all(), maps.all(), keys.all(), watches.all(), filling)
+        SharingOperations sharing = new SharingOperations(context, holds, rules);
+        operations = Stream.of(locks.all(), sharing.all(), maps.all(), keys.all(), watches.all(), filling)
                 .flatMap(List::stream)
                 .toList();
     }
@@ -191,7 +192,7 @@ public final class Users {
 
     /** Starts a thread in {@code process} that reads the counter that all clients share in the store. */
     public void readCounter(UserProcess process) {
-        start(process, (user, own) -> maps.readCounter(user));
+        start(process, (user, own) -> maps.readCounter(user, false));
     }
 
     // ---- events in the members
@@ -241,7 +242,17 @@ public final class Users {
 
     /** Returns the leftover lock keys: those that are still in the store although no client validly holds them. */
     public List<String> abandonedKeys() {
-        return keysIn(Span.prefix(LockOperations.PREFIX))
+        return unheldKeys(List.of(Span.prefix(LockOperations.PREFIX)));
+    }
+
+    /** Returns the leftover keys of the structures whose futures clients cancel. */
+    public List<String> keysOfCancelled() {
+        return unheldKeys(SharingOperations.SPANS);
+    }
+
+    private List<String> unheldKeys(List<Span> spans) {
+        return spans.stream()
+                .flatMap(this::keysIn)
                 .filter(key -> !holds.isHeld(key))
                 .map(ByteString::toStringUtf8)
                 .toList();

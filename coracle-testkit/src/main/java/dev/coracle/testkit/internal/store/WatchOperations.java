@@ -32,7 +32,7 @@ final class WatchOperations {
     }
 
     List<User.Operation> all() {
-        return List.of(this::watch);
+        return List.of(this::watch, this::watch, this::watch);
     }
 
     private void watch(User user, SplittableRandom random) {

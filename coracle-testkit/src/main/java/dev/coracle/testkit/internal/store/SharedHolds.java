@@ -1,0 +1,67 @@
+package dev.coracle.testkit.internal.store;
+
+import dev.coracle.store.internal.model.Names;
+import dev.coracle.testkit.Invariant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Checks the holds that several clients may have at once: those of read-write locks and of semaphores. */
+final class SharedHolds {
+    private final UserContext context;
+    private final Holds holds;
+
+    /** For each structure, the highest token of all holds so far. */
+    private final Map<String, Long> highest = new HashMap<>();
+
+    /** For each read-write lock, the highest token of all writers so far. */
+    private final Map<String, Long> highestOfWriters = new HashMap<>();
+
+    SharedHolds(UserContext context, Holds holds) {
+        this.context = context;
+        this.holds = holds;
+    }
+
+    /** Returns the token that every hold of a structure must exceed if it is asked for from now on. */
+    long floor(String structure) {
+        return highest.getOrDefault(structure, 0L);
+    }
+
+    void onReadOrWrite(Holds.AcquiredHold held) {
+        for (Holds.AcquiredHold other : holds.track(held)) {
+            if (writes(held) || writes(other)) {
+                context.violated(Invariant.WRITERS_ARE_ALONE, held + " and " + other + " are both valid");
+            }
+        }
+        // No rival that came later can have been admitted while this hold is valid.
+        long rivals = (writes(held) ? highest : highestOfWriters).getOrDefault(held.lock(), 0L);
+        checkToken(held, holds.isExclusive(held) && held.isValid() ? Math.max(rivals, held.floor()) : held.floor());
+        if (writes(held)) {
+            highestOfWriters.merge(held.lock(), held.hold().token(), Math::max);
+        }
+    }
+
+    private static boolean writes(Holds.AcquiredHold held) {
+        return held.key().toStringUtf8().contains("/" + Names.WRITE);
+    }
+
+    void onPermit(Holds.AcquiredHold held) {
+        List<Holds.AcquiredHold> others = holds.track(held);
+        if (others.size() >= permitsOf(held)
+                || others.stream().anyMatch(other -> permitsOf(other) != permitsOf(held))) {
+            context.violated(Invariant.PERMITS_SUFFICE, held + " is valid beside " + others);
+        }
+        checkToken(held, held.floor());
+    }
+
+    private static int permitsOf(Holds.AcquiredHold held) {
+        return Integer.parseInt(held.key().toStringUtf8().split("/", -1)[1]);
+    }
+
+    private void checkToken(Holds.AcquiredHold held, long earlier) {
+        if (held.hold().token() <= earlier && !holds.hasCalendarGoneBack()) {
+            context.violated(Invariant.TOKENS_RISE, held + " has no higher token than the earlier " + earlier);
+        }
+        highest.merge(held.lock(), held.hold().token(), Math::max);
+    }
+}
