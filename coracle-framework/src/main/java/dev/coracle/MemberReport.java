@@ -32,6 +32,7 @@ import java.util.List;
  *     for the next; 0 if it is unknown
  * @param heap that of its process; {@link Heap#UNKNOWN} if its version does not say
  * @param sessionBytes the results that it keeps on the heap for client sessions; 0 if its version does not say
+ * @param usage its state's size against the limits; empty if its state machine or its version does not say
  */
 public record MemberReport(
         Member member,
@@ -53,12 +54,60 @@ public record MemberReport(
         List<SnapshotTransfer> transfers,
         int formatLevel,
         Heap heap,
-        long sessionBytes) {
+        long sessionBytes,
+        List<Usage> usage) {
 
     /** Copies the lists. */
     public MemberReport {
         warnings = List.copyOf(warnings);
         transfers = List.copyOf(transfers);
+        usage = List.copyOf(usage);
+    }
+
+    /** A report without usage. */
+    public MemberReport(
+            Member member,
+            String silence,
+            String version,
+            long term,
+            long leader,
+            Duration leaderFor,
+            long commit,
+            long applied,
+            long lastIndex,
+            long snapshotIndex,
+            long usableBytes,
+            List<String> warnings,
+            String unreadyReason,
+            Vitals vitals,
+            int level,
+            int applicationVersion,
+            List<SnapshotTransfer> transfers,
+            int formatLevel,
+            Heap heap,
+            long sessionBytes) {
+        this(
+                member,
+                silence,
+                version,
+                term,
+                leader,
+                leaderFor,
+                commit,
+                applied,
+                lastIndex,
+                snapshotIndex,
+                usableBytes,
+                warnings,
+                unreadyReason,
+                vitals,
+                level,
+                applicationVersion,
+                transfers,
+                formatLevel,
+                heap,
+                sessionBytes,
+                List.of());
     }
 
     /** A report without the heap, whose {@link #formatLevel} follows from its level. */

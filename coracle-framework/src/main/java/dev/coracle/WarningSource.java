@@ -12,4 +12,12 @@ public interface WarningSource {
      * applied. The member's consensus waits meanwhile, so it must not block.
      */
     List<String> warnings();
+
+    /**
+     * The state's size against its limits, for the member's {@link MemberReport#usage} and so for {@code coracle cluster
+     * status}. Like {@link #warnings}, it is called by another thread and must not block.
+     */
+    default List<Usage> usage() {
+        return List.of();
+    }
 }

@@ -6,6 +6,7 @@ import dev.coracle.Member;
 import dev.coracle.MemberReport;
 import dev.coracle.RaftStatus;
 import dev.coracle.SnapshotTransfer;
+import dev.coracle.Usage;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
@@ -138,7 +139,10 @@ public final class StatusCall {
         out.int64(heap.maxBytes())
                 .bool(heap.compressedReferences())
                 .int64(heap.regionBytes())
-                .int64(report.sessionBytes());
+                .int64(report.sessionBytes())
+                .int32(report.usage().size());
+        report.usage()
+                .forEach(each -> out.text(each.name()).int64(each.usedBytes()).int64(each.limitBytes()));
         return out.toByteArray();
     }
 
@@ -182,6 +186,10 @@ public final class StatusCall {
             heap = new Heap(in.int64("heapBytes"), in.bool("compressedReferences"), in.int64("regionBytes"));
             sessionBytes = in.int64("sessionBytes");
         }
+        List<Usage> usage = new ArrayList<>();
+        for (int i = in.hasMore() ? in.count("usage", 2 * Long.BYTES) : 0; i > 0; i--) {
+            usage.add(new Usage(in.text("name"), in.int64("usedBytes"), in.int64("limitBytes")));
+        }
         return new MemberReport(
                 member,
                 "",
@@ -202,6 +210,7 @@ public final class StatusCall {
                 transfers,
                 stated.level(),
                 heap,
-                sessionBytes);
+                sessionBytes,
+                usage);
     }
 }

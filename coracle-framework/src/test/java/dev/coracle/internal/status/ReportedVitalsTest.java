@@ -6,6 +6,7 @@ import dev.coracle.Heap;
 import dev.coracle.Member;
 import dev.coracle.MemberReport;
 import dev.coracle.SnapshotTransfer;
+import dev.coracle.Usage;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.node.Vitals;
 import java.time.Duration;
@@ -51,7 +52,7 @@ class ReportedVitalsTest {
     }
 
     @Test
-    void theHeapComesLastAndOlderVersionsStateNone() throws Exception {
+    void theHeapAndTheUsageComeLastAndOlderVersionsStateNone() throws Exception {
         String released = OLDER + VITALS + "0000000300000007" + "00000000";
         assertThat(report(1, released).heap()).isEqualTo(Heap.UNKNOWN);
 
@@ -59,6 +60,11 @@ class ReportedVitalsTest {
         MemberReport report = report(1, reply);
         assertThat(report.heap()).isEqualTo(new Heap(1 << 30, true, 1 << 20));
         assertThat(report.sessionBytes()).isEqualTo(64);
+        assertThat(report.usage()).isEmpty();
+
+        reply += "00000001" + "0000000178" + "%016x%016x".formatted(5, 8);
+        report = report(1, reply);
+        assertThat(report.usage()).containsExactly(new Usage("x", 5, 8));
         assertThat(HexFormat.of().formatHex(StatusCall.encode(report))).isEqualTo(reply);
     }
 
