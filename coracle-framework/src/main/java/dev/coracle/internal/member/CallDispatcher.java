@@ -110,6 +110,7 @@ final class CallDispatcher implements CallHandler {
                 case CallKind.DIALECT ->
                     responder.answer(ClusterFile.dialectText(directory.member().dialect())
                             .getBytes(StandardCharsets.UTF_8));
+                case CallKind.PRESENCE -> admission.tellPresence(responder);
                 case CallKind.VERSION -> floor.handle(in, responder);
                 case CallKind.CONFIRM_IDENTITY -> {
                     Identity identity = Identity.read(in);

@@ -145,6 +145,10 @@ public final class Engine<C, R extends @Nullable Object, S extends StateMachine<
             ClusterFile file = new DirectorySetup(
                             settings, world, resources.worker, resources.directory, resources.lifecycle.stopped())
                     .prepare(deadlineNanos);
+            if (settings.mode instanceof Settings.Mode.Founders) {
+                // The wait for the founders has no limit, and must leave the join its time.
+                deadlineNanos = world.clock().nanoTime() + settings.startTimeoutNanos();
+            }
             settings.kind = Kinds.moreSpecific(settings.kind, file.kind());
             ShapeFile shape = new ShapeFile(world.disk(), resources.directory);
             shape.check(settings);
