@@ -2,6 +2,9 @@ package dev.coracle.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import dev.coracle.etcd.internal.call.BytesMarshaller;
 import dev.coracle.store.Store;
 import io.grpc.CallOptions;
@@ -31,6 +34,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 @Timeout(120)
 class StoreCommandTest {
@@ -66,6 +70,24 @@ class StoreCommandTest {
                 .contains("[memstore] is for the command memstore; this command reads [store]");
         Path file = Files.writeString(folder.resolve("a.toml"), "store.listen_client_urls = ['nowhere']");
         assertThat(refusal(2, "--config=" + file)).contains("store.listen_client_urls");
+    }
+
+    @Test
+    void aLimitThatIsTooSmallForALockIsAcceptedWithAWarning() {
+        Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.start();
+        root.addAppender(log);
+        try {
+            // The second option is checked later, and keeps the member from starting.
+            assertThat(refusal(2, "--max-state-bytes=256", "--client-cacert=ca.pem"))
+                    .startsWith("--client-cacert");
+        } finally {
+            root.detachAppender(log);
+        }
+        assertThat(log.list)
+                .extracting(ILoggingEvent::getFormattedMessage)
+                .anyMatch(line -> line.matches("--max-state-bytes: 256 bytes .* one lock .* 256MiB"));
     }
 
     @Test

@@ -68,10 +68,9 @@ public final class StoreOptions extends MemberOptions {
         if (maxStateBytes != null && maxStateBytes < LOCK_BYTES) {
             // Not refused: such a limit is a way to stop all growth.
             Loggers.STORE.warn(
-                    "--max-state-bytes: {} bytes leave no room for locks, which take up to {} bytes each, so the store will"
-                            + " refuse them as full. A number without a unit counts bytes; write a size such as 256MiB",
-                    maxStateBytes,
-                    LOCK_BYTES);
+                    "--max-state-bytes: {} bytes leave hardly any room: even one lock may be refused as full. A number"
+                            + " without a unit counts bytes; write a size such as 256MiB",
+                    maxStateBytes);
         }
         return maxStateBytes;
     }
