@@ -116,7 +116,7 @@ class StoreMetricsTest {
         new StoreMetrics(store).bindTo(registry);
         Hold first = store.lock("a").acquire();
         CountDownLatch changes = new CountDownLatch(1);
-        var unused = store.keys().watch(Span.all(), first.token() + 1, events -> changes.countDown());
+        var unused = store.keys().watch(Span.prefix("a/"), first.token() + 1, events -> changes.countDown());
         FutureTask<Hold> second = new FutureTask<>(store.lock("a")::acquire);
         new Thread(second).start();
         changes.await();

@@ -3,8 +3,9 @@ package dev.coracle.store;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The possession of a lock, or the leadership of an election. It lasts until it is closed, or until the process has failed to
- * renew its lease for too long. Any thread may use it.
+ * The possession of a lock, or the leadership of an election. It lasts until it is closed, until the process has failed to
+ * renew its lease for too long, or until it finds its key deleted, which a connected process does within half the lease's TTL.
+ * Any thread may use it.
  *
  * <p>Two holds of one lock are never valid at once, unless a clock jumps or stands still, or somebody deletes the key, revokes
  * the lease, restores a backup or recovers a cluster that has lost its majority. But a thread can pause right after {@link #isValid}. <b>Only the token protects a

@@ -11,6 +11,7 @@ import dev.coracle.node.StorageException;
 import dev.coracle.store.internal.client.Cluster;
 import dev.coracle.store.internal.client.RemoteCluster;
 import dev.coracle.store.internal.facade.DefaultStore;
+import dev.coracle.store.internal.facade.ProcessNames;
 import dev.coracle.store.internal.member.StoreMachine;
 import dev.coracle.store.internal.member.StoreMember;
 import dev.coracle.store.internal.model.Names;
@@ -21,7 +22,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,6 +47,7 @@ public interface Store extends AutoCloseable {
     final class Builder {
         private Duration leaseTtl = Duration.ofSeconds(10);
         private Duration requestTimeout = Duration.ofSeconds(5);
+        private @Nullable String processName;
         private @Nullable World world;
 
         private Builder() {}
@@ -60,6 +64,20 @@ public interface Store extends AutoCloseable {
         /** How long a request may take. From 1 ms to a day, default 5 s. */
         public Builder requestTimeout(Duration value) {
             requestTimeout = within("requestTimeout", value, Duration.ofMillis(1));
+            return this;
+        }
+
+        /**
+         * What {@link Store#locks} calls this process where it holds or waits, such as the name of its pod. From 1 to 200
+         * characters. By default its host and process id, or "unnamed" in another {@link #world}.
+         */
+        public Builder processName(String value) {
+            Names.utf8("processName", value);
+            if (value.isEmpty() || value.length() > 200) {
+                throw new IllegalArgumentException(
+                        "processName: " + value.length() + " characters, must be from 1 to 200");
+            }
+            processName = value;
             return this;
         }
 
@@ -90,7 +108,7 @@ public interface Store extends AutoCloseable {
             member.accept(builder);
             machine.configure(builder);
             World own = reserved(actual);
-            return open(new StoreMember(builder.start(own), machine, own), actual);
+            return open(new StoreMember(builder.start(own), machine, own), actual, () -> CompletableFuture.completedFuture(true));
         }
 
         /**
@@ -104,7 +122,8 @@ public interface Store extends AutoCloseable {
                     RaftClient.builder(Wire.REQUESTS, Wire.REPLIES).requestTimeout(requestTimeout);
             client.accept(builder);
             builder.kind(ClusterKind.STORE).maxEntryBytes(Wire.MAX_ENTRY_BYTES).callbackExecutor(Runnable::run);
-            return open(new RemoteCluster(builder.open(reserved(actual))), actual);
+            RaftClient<Request, Reply> opened = builder.open(reserved(actual));
+            return open(new RemoteCluster(opened), actual, () -> CompletableFuture.completedFuture(true));
         }
 
         /** The world of the member or the client, whose futures must not wait behind the application's callbacks. */
@@ -113,8 +132,10 @@ public interface Store extends AutoCloseable {
                     world.clock(), world.disk(), world.random(), world.threads().reserved(), world.networks());
         }
 
-        private Store open(Cluster cluster, World actual) {
-            return new DefaultStore(cluster, actual, leaseTtl, requestTimeout);
+        private Store open(Cluster cluster, World actual, Supplier<CompletableFuture<?>> roleCheck) {
+            String name = Objects.requireNonNullElseGet(
+                    processName, () -> world == null ? ProcessNames.ofThisProcess() : ProcessNames.UNNAMED);
+            return new DefaultStore(cluster, actual, leaseTtl, requestTimeout, name, roleCheck);
         }
     }
 
@@ -200,6 +221,15 @@ public interface Store extends AutoCloseable {
 
     /** The counter of a name. Its key is {@code counter:name}, with the name escaped, and its value is decimal text. */
     Counter counter(String name);
+
+    /**
+     * Who holds and who waits for the locks of all processes, and the way to free one.
+     *
+     * @throws UnsupportedOperationException by default; never in Coracle's own stores
+     */
+    default LockDirectory locks() {
+        throw new UnsupportedOperationException(getClass().getName() + " must implement locks()");
+    }
 
     /** The keys and leases themselves. */
     Keys keys();

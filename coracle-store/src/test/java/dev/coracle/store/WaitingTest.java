@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.coracle.RaftException;
 import dev.coracle.World;
 import dev.coracle.store.internal.client.PollKind;
+import dev.coracle.store.internal.facade.DefaultStore;
+import dev.coracle.store.internal.member.StoreMember;
+import dev.coracle.store.internal.model.Keyspace;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -78,8 +81,10 @@ class WaitingTest {
         member.close();
     }
 
+    /** Without those in which processes describe themselves. It asks no question, since these are counted. */
     private long keys() {
-        return member.activity().status().keys();
+        Keyspace keys = ((StoreMember) ((DefaultStore) member).cluster()).machine().state().keys();
+        return keys.size() - keys.ascending(Span.prefix("coracle:process:")).size();
     }
 
     private static void await(BooleanSupplier condition) {

@@ -9,6 +9,7 @@ import dev.coracle.store.FencedLock;
 import dev.coracle.store.FencedReadWriteLock;
 import dev.coracle.store.FencedSemaphore;
 import dev.coracle.store.Keys;
+import dev.coracle.store.LockDirectory;
 import dev.coracle.store.Store;
 import dev.coracle.store.StoreActivity;
 import dev.coracle.store.StoreCapacity;
@@ -20,7 +21,9 @@ import dev.coracle.store.internal.client.ClusterKeys;
 import dev.coracle.store.internal.client.Requests;
 import dev.coracle.store.internal.client.Scheduler;
 import dev.coracle.store.internal.client.Watches;
+import dev.coracle.store.internal.lock.LeaseKeeper;
 import dev.coracle.store.internal.lock.Locks;
+import dev.coracle.store.internal.lock.QueueDirectory;
 import dev.coracle.store.internal.model.Names;
 import dev.coracle.store.internal.model.Reply;
 import dev.coracle.store.internal.model.Request;
@@ -29,6 +32,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 
 /** Assembles a {@link Store} on a member or a client, and closes its parts in order. */
 public final class DefaultStore implements Store {
@@ -40,20 +44,30 @@ public final class DefaultStore implements Store {
     private final Watches watches;
     private final Keys keys;
     private final Keys applicationKeys;
+    private final LeaseKeeper keeper;
     private final Locks locks;
+    private final LockDirectory directory;
     private final AtomicBoolean closing = new AtomicBoolean();
 
     /** Completes when the cluster has confirmed the end of the lease and the sessions, or has had its time for that. */
     private final CompletableFuture<Boolean> signedOff = new CompletableFuture<>();
 
+    /** A store without a name, in a cluster that checks no roles. */
     public DefaultStore(Cluster cluster, World world, Duration leaseTtl, Duration requestTimeout) {
+        this(cluster, world, leaseTtl, requestTimeout, ProcessNames.UNNAMED, () -> CompletableFuture.completedFuture(true));
+    }
+
+    /** @param roleCheck fails unless the members let this process administer the cluster */
+    public DefaultStore(Cluster cluster, World world, Duration leaseTtl, Duration requestTimeout, String processName, Supplier<CompletableFuture<?>> roleCheck) {
         this.cluster = cluster;
         scheduler = new Scheduler(world);
         requests = new Requests(cluster, scheduler, requestTimeout);
         watches = new Watches(requests, scheduler.callbacks());
         keys = ClusterKeys.forStructures(requests, watches);
         applicationKeys = ClusterKeys.forApplication(requests, watches);
-        locks = new Locks(requests, cluster, scheduler, leaseTtl);
+        keeper = new LeaseKeeper(requests, cluster, world.clock(), leaseTtl, processName);
+        locks = new Locks(requests, scheduler, keeper);
+        directory = new QueueDirectory(keys, roleCheck, scheduler, keeper);
     }
 
     /** The member or the client below this store. */
@@ -104,6 +118,16 @@ public final class DefaultStore implements Store {
     @Override
     public Counter counter(String name) {
         return new KeyCounter(name, keys, scheduler);
+    }
+
+    @Override
+    public LockDirectory locks() {
+        return directory;
+    }
+
+    /** Ends this process's holds whose keys are gone now, without waiting for the next check. */
+    public CompletableFuture<?> checkHolds() {
+        return keeper.checkHolds();
     }
 
     @Override

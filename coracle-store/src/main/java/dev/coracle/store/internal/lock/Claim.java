@@ -63,7 +63,7 @@ final class Claim {
                     puts.send(() -> withdrawing.get()
                             ? CompletableFuture.failedFuture(
                                     Failures.retryable(RaftException.Kind.TIMED_OUT, "the claim was withdrawn"))
-                            : requests.once(new Request.Write(txn), ttl)),
+                            : lease.presence.writeWithName(txn, ttl)),
                     (reply, failure) -> onPlaced(reply, failure, result),
                     thrown -> onPlaced(null, RaftException.of(thrown), result));
             return result;

@@ -1,5 +1,6 @@
 package dev.coracle.store.internal.lock;
 
+import dev.coracle.node.Clock;
 import dev.coracle.store.internal.client.Cluster;
 import dev.coracle.store.internal.client.Failures;
 import dev.coracle.store.internal.client.Requests;
@@ -10,7 +11,10 @@ import dev.coracle.store.internal.model.Request;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * Gets the lease of a process when it is needed, and renews it while it is used. Renewals use no session, and the timer polls
  * their outcomes, so they depend on no thread that runs the application's code. Thread-safe.
  */
-final class LeaseKeeper {
+public final class LeaseKeeper {
     private static final int TICKS_PER_TTL = 16;
 
     /** How soon an unanswered renewal is looked at, and a failed one is repeated. */
@@ -34,18 +38,26 @@ final class LeaseKeeper {
     private final Requests requests;
     private final Cluster cluster;
     private final Scheduler scheduler;
+    private final Clock clock;
     private final Duration ttl;
+    private final String processName;
 
     /** The newest lease, or its grant. */
     private @Nullable CompletableFuture<ProcessLease> newest;
 
     private boolean closed;
 
-    LeaseKeeper(Requests requests, Cluster cluster, Scheduler scheduler, Duration ttl) {
+    public LeaseKeeper(Requests requests, Cluster cluster, Clock clock, Duration ttl, String processName) {
         this.requests = requests;
         this.cluster = cluster;
-        this.scheduler = scheduler;
+        this.clock = clock;
         this.ttl = ttl;
+        this.processName = processName;
+        scheduler = requests.scheduler();
+    }
+
+    long timeMillis() {
+        return clock.timeMillis();
     }
 
     Duration ttl() {
@@ -64,7 +76,7 @@ final class LeaseKeeper {
             // The session makes the grant follow a change of leader.
             newest = scheduler.map(
                     requests.once(new Request.Grant(0, ttl.toMillis()), halfTtlOr(requests.timeout())),
-                    reply -> keep(new ProcessLease((Reply.OfLease) reply, sentNanos, scheduler), sentNanos));
+                    reply -> keep((Reply.OfLease) reply, sentNanos));
         }
         return newest;
     }
@@ -73,9 +85,31 @@ final class LeaseKeeper {
         return Collections.min(List.of(ttl.dividedBy(2), limit));
     }
 
-    private ProcessLease keep(ProcessLease lease, long sentNanos) {
+    private ProcessLease keep(Reply.OfLease granted, long sentNanos) {
+        Presence presence = new Presence(granted.lease().id(), processName, requests);
+        ProcessLease lease = new ProcessLease(granted, sentNanos, presence, clock);
         scheduler.schedule(new Renewals(lease, sentNanos)::tick, 0);
         return lease;
+    }
+
+    private synchronized Optional<ProcessLease> granted() {
+        return newest == null || !newest.isDone() || newest.isCompletedExceptionally()
+                ? Optional.empty()
+                : Optional.of(newest.join());
+    }
+
+    Map<Long, ProcessLease.Held> holdsByToken() {
+        Map<Long, ProcessLease.Held> holds = new HashMap<>();
+        granted().ifPresent(lease -> lease.holds().forEach(held -> holds.put(held.token(), held)));
+        return holds;
+    }
+
+    /** Ends the holds whose keys are gone now, without waiting for the next check. */
+    public CompletableFuture<?> checkHolds() {
+        Optional<ProcessLease> lease = granted();
+        return lease.isPresent()
+                ? new HoldChecks(lease.get(), requests, ttl).round()
+                : CompletableFuture.completedFuture(true);
     }
 
     /** Abandons the lease, and revokes it so that its locks are free at once. */
@@ -100,10 +134,12 @@ final class LeaseKeeper {
     private final class Renewals {
         private final ProcessLease lease;
         private final List<Renewal> unanswered = new ArrayList<>();
+        private final HoldChecks checks;
         private long nextNanos;
 
         Renewals(ProcessLease lease, long grantSentNanos) {
             this.lease = lease;
+            checks = new HoldChecks(lease, requests, ttl);
             nextNanos = grantSentNanos + ttl.toNanos() / 4;
         }
 
@@ -122,8 +158,17 @@ final class LeaseKeeper {
                 // Unless this one is confirmed, the next follows soon: this one may have gone to a dead leader.
                 nextNanos = nowNanos + Math.min(ttl.toNanos() / TICKS_PER_TTL * 3 / 2, MAX_PAUSE_NANOS);
             }
+            // A step of its own, so that no error in it keeps the lease from being renewed. The next tick makes up for one.
+            scheduler.schedule(this::tendHolds, 0, thrown -> {});
             long delayNanos = Math.min(leftNanos, Math.min(ttl.toNanos() / TICKS_PER_TTL, MAX_PAUSE_NANOS));
             scheduler.schedule(this::tick, unanswered.isEmpty() ? delayNanos : Math.min(delayNanos, RETRY_NANOS));
+        }
+
+        private void tendHolds() {
+            if (!requests.hasStopped()) {
+                checks.tick();
+                lease.presence.tick(lease);
+            }
         }
 
         private boolean maybeTake(Renewal renewal) {

@@ -10,7 +10,6 @@ import dev.coracle.store.Keys;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreActivity;
 import dev.coracle.store.StoreStatus;
-import dev.coracle.store.internal.client.Cluster;
 import dev.coracle.store.internal.client.Logging;
 import dev.coracle.store.internal.client.Requests;
 import dev.coracle.store.internal.client.Scheduler;
@@ -42,11 +41,11 @@ public final class Locks {
     private final AtomicInteger waiters = new AtomicInteger();
     private final AtomicLong lostHolds = new AtomicLong();
 
-    public Locks(Requests requests, Cluster cluster, Scheduler scheduler, Duration leaseTtl) {
+    public Locks(Requests requests, Scheduler scheduler, LeaseKeeper keeper) {
         this.requests = requests;
         this.scheduler = scheduler;
         claims = new Claims(requests);
-        keeper = new LeaseKeeper(requests, cluster, scheduler, leaseTtl);
+        this.keeper = keeper;
     }
 
     /** The lock whose keys are below {@code name/}. */

@@ -1,9 +1,11 @@
 package dev.coracle.store.internal.lock;
 
-import dev.coracle.store.internal.client.Scheduler;
+import dev.coracle.node.Clock;
 import dev.coracle.store.internal.model.Reply;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -18,9 +20,13 @@ final class ProcessLease {
     static final String ERROR = "an error in this process has left a key on its lease in doubt";
     private static final String NOT_RENEWED = "its lease was not renewed in time";
 
+    /** A claim that holds its lock, and when it began to by the calendar and by the monotonic clock. */
+    record Held(Claim claim, long token, long sinceMillis, long sinceNanos) {}
+
     final long id;
     final long clusterId;
-    private final Scheduler scheduler;
+    final Presence presence;
+    private final Clock clock;
     private final long validNanos;
 
     /** Invariant: once the clock has passed this, it is never moved again. */
@@ -34,8 +40,12 @@ final class ProcessLease {
     /** A claim stays until it is withdrawn, or was told that the lease is abandoned. */
     private final Set<Claim> claims = new LinkedHashSet<>();
 
-    ProcessLease(Reply.OfLease granted, long sentNanos, Scheduler scheduler) {
-        this.scheduler = scheduler;
+    /** Invariant: its keys are among {@link #claims}. */
+    private final Map<Claim, Held> holds = new LinkedHashMap<>();
+
+    ProcessLease(Reply.OfLease granted, long sentNanos, Presence presence, Clock clock) {
+        this.presence = presence;
+        this.clock = clock;
         id = granted.lease().id();
         clusterId = granted.clusterId();
         validNanos = granted.lease().ttl().toNanos() / 4 * 3;
@@ -49,7 +59,7 @@ final class ProcessLease {
 
     /** How long it stays valid without another confirmation; 0 or less if it is not. */
     synchronized long leftNanos() {
-        return abandoned != null ? 0 : validUntilNanos - scheduler.nanoTime();
+        return abandoned != null ? 0 : validUntilNanos - clock.nanoTime();
     }
 
     /** Notes that the cluster has applied a renewal. Too late a confirmation does not bring the lease back. */
@@ -64,14 +74,26 @@ final class ProcessLease {
         return isValid() && claims.add(claim);
     }
 
+    /** Notes that a claim has got its lock, unless it was removed meanwhile. */
+    synchronized void onHeld(Claim claim, long token) {
+        if (claims.contains(claim)) {
+            holds.put(claim, new Held(claim, token, clock.timeMillis(), clock.nanoTime()));
+        }
+    }
+
+    synchronized List<Held> holds() {
+        return List.copyOf(holds.values());
+    }
+
     synchronized void remove(Claim claim) {
+        holds.remove(claim);
         claims.remove(claim);
-        lastUsedNanos = scheduler.nanoTime();
+        lastUsedNanos = clock.nanoTime();
     }
 
     /** Abandons the lease if it has had no claim for so long. */
     synchronized void abandonIfUnused(long nanos) {
-        if (claims.isEmpty() && scheduler.nanoTime() - lastUsedNanos > nanos) {
+        if (claims.isEmpty() && clock.nanoTime() - lastUsedNanos > nanos) {
             invalidate("its lease was no longer used");
         }
     }

@@ -38,6 +38,7 @@ final class QueuedHold implements Hold {
         this.releaseTimeout = releaseTimeout;
         claim = won.claim();
         token = won.token();
+        claim.lease.onHeld(claim, token);
         scheduler.whenDone(claim.lost, () -> end.complete(Optional.of(claim.lost.join())));
         // It only counts and logs, and must not do so twice.
         scheduler.whenDone(end, (reason, failure) -> onEnd.accept(reason), thrown -> {});

@@ -1,0 +1,189 @@
+package dev.coracle.store.internal.lock;
+
+import com.google.protobuf.ByteString;
+import dev.coracle.store.Op;
+import dev.coracle.store.Result;
+import dev.coracle.store.Span;
+import dev.coracle.store.StoreException;
+import dev.coracle.store.StoreStatus;
+import dev.coracle.store.internal.client.Failures;
+import dev.coracle.store.internal.client.Requests;
+import dev.coracle.store.internal.client.Scheduler;
+import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.Request;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes the {@link ProcessKeys} of one lease. No lock waits for them or fails for them: the name travels with the lease's first
+ * claim, and the times of holds are written in the background, only for those that last.
+ */
+final class Presence {
+    private static final long MIN_AGE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+    private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** With the name, they fill a transaction. */
+    private static final int MAX_GROUPS = 127;
+
+    private final long lease;
+    private final Op.Put name;
+    private final Requests requests;
+    private final Scheduler scheduler;
+
+    /** Whether the name is in the store, or on its way. */
+    private final AtomicBoolean named = new AtomicBoolean();
+
+    /** Set when the store was full. Nothing is added until it has ample room, since the locks need what becomes free. */
+    private volatile boolean crowded;
+
+    /** Set when somebody has deleted the name, and so probably the times. */
+    private volatile boolean erased;
+
+    /** The tokens in each group that may have a key. Used by a tick, and then by the reply to its request. */
+    private final Map<Long, Set<Long>> written = new TreeMap<>();
+
+    // Confined to the timer.
+    private CompletableFuture<?> request = CompletableFuture.completedFuture(true);
+    private long nextNanos;
+
+    Presence(long lease, String processName, Requests requests) {
+        this.lease = lease;
+        this.requests = requests;
+        name = Op.put(ProcessKeys.name(lease), ByteString.copyFromUtf8(processName))
+                .withLease(lease);
+        scheduler = requests.scheduler();
+        nextNanos = scheduler.nanoTime();
+    }
+
+    /** Runs the transaction of a claim. If the name is still missing and fits, it is put after the claim's own operations. */
+    CompletableFuture<Reply> writeWithName(Op.Txn txn, Duration timeout) {
+        if (crowded || !named.compareAndSet(false, true)) {
+            return requests.once(new Request.Write(txn), timeout);
+        }
+        List<Op> success = new ArrayList<>(txn.success());
+        success.add(name);
+        CompletableFuture<Reply> outcome = new CompletableFuture<>();
+        scheduler.whenDone(
+                requests.once(new Request.Write(new Op.Txn(txn.conditions(), success, txn.failure())), timeout),
+                (reply, failure) -> {
+                    boolean put = failure == null && ((Reply.Ran) reply).result().succeeded();
+                    named.set(put);
+                    if (put) {
+                        outcome.complete(withoutLastResult((Reply.Ran) reply));
+                    } else if (failure != null && Failures.is(StoreException.Kind.FULL, failure)) {
+                        crowded = true;
+                        scheduler.whenDone(
+                                requests.once(new Request.Write(txn), timeout),
+                                (plain, refusal) -> complete(outcome, plain, refusal),
+                                Scheduler.failing(outcome));
+                    } else {
+                        complete(outcome, reply, failure);
+                    }
+                },
+                Scheduler.failing(outcome));
+        return outcome;
+    }
+
+    private static Reply withoutLastResult(Reply.Ran ran) {
+        List<Result> results = ran.result().results();
+        return new Reply.Ran(
+                ran.clusterId(), new Result.Txn(ran.result().revision(), true, results.subList(0, results.size() - 1)));
+    }
+
+    private static void complete(CompletableFuture<Reply> outcome, Reply reply, @Nullable Throwable failure) {
+        if (failure == null) {
+            outcome.complete(reply);
+        } else {
+            outcome.completeExceptionally(failure);
+        }
+    }
+
+    /** Notes that the name was not found in the store. */
+    void onMissing() {
+        erased = true;
+    }
+
+    /** Brings the keys up to date, with at most one request a second. */
+    void tick(ProcessLease holder) {
+        if (!request.isDone() || scheduler.nanoTime() - nextNanos < 0) {
+            return;
+        }
+        if (erased) {
+            erased = false;
+            named.set(false);
+            written.replaceAll((group, tokens) -> Set.of());
+        }
+        long nowNanos = scheduler.nanoTime();
+        Map<Long, List<ProcessLease.Held>> groups = holder.holds().stream()
+                .filter(held -> nowNanos - held.sinceNanos() >= MIN_AGE_NANOS)
+                .collect(Collectors.groupingBy(
+                        held -> ProcessKeys.groupOf(held.token()), TreeMap::new, Collectors.toList()));
+        List<Long> ended = written.keySet().stream()
+                .filter(group -> !groups.containsKey(group))
+                .limit(MAX_GROUPS)
+                .toList();
+        if (crowded && ended.isEmpty()) {
+            send(requests.ask(new Request.Status()), reply -> crowded = !hasRoom(((Reply.Status) reply).status()));
+        } else {
+            write(ended, crowded ? Map.of() : groups);
+        }
+    }
+
+    private static boolean hasRoom(StoreStatus status) {
+        return status.liveBytes() < status.limits().liveBytes() / 10 * 9 - 4096;
+    }
+
+    private void write(List<Long> ended, Map<Long, List<ProcessLease.Held>> groups) {
+        List<Op> ops = new ArrayList<>();
+        ended.forEach(group -> ops.add(Op.delete(Span.of(ProcessKeys.times(lease, group)))));
+        Map<Long, Set<Long>> news = new TreeMap<>();
+        groups.forEach((group, holds) -> {
+            Set<Long> tokens = holds.stream().map(ProcessLease.Held::token).collect(Collectors.toSet());
+            if (ops.size() < MAX_GROUPS
+                    && !written.computeIfAbsent(group, unused -> Set.of()).containsAll(tokens)) {
+                ops.add(Op.put(ProcessKeys.times(lease, group), ProcessKeys.encode(holds))
+                        .withLease(lease));
+                news.put(group, tokens);
+            }
+        });
+        boolean naming = !groups.isEmpty() && !named.get();
+        if (naming) {
+            ops.add(name);
+        }
+        if (!ops.isEmpty()) {
+            send(requests.once(new Request.Write(Op.all(ops.toArray(Op[]::new))), requests.timeout()), reply -> {
+                ended.forEach(written::remove);
+                written.putAll(news);
+                named.compareAndSet(false, naming);
+            });
+        }
+    }
+
+    /** What has failed is tried again by a later tick. */
+    private void send(CompletableFuture<Reply> sent, Consumer<Reply> onSuccess) {
+        nextNanos = scheduler.nanoTime() + PAUSE_NANOS;
+        CompletableFuture<Boolean> done = new CompletableFuture<>();
+        scheduler.whenDone(
+                sent,
+                (reply, failure) -> {
+                    if (failure == null) {
+                        onSuccess.accept(reply);
+                    } else if (Failures.is(StoreException.Kind.FULL, failure)) {
+                        crowded = true;
+                    }
+                    done.complete(true);
+                },
+                Scheduler.failing(done));
+        request = done;
+    }
+}

@@ -1,0 +1,150 @@
+package dev.coracle.store.internal.lock;
+
+import com.google.protobuf.ByteString;
+import dev.coracle.store.Compare;
+import dev.coracle.store.Contender;
+import dev.coracle.store.KeyValue;
+import dev.coracle.store.Keys;
+import dev.coracle.store.LockDirectory;
+import dev.coracle.store.LockState;
+import dev.coracle.store.Op;
+import dev.coracle.store.Span;
+import dev.coracle.store.StoreException;
+import dev.coracle.store.internal.client.Scheduler;
+import dev.coracle.store.internal.model.Names;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/** The implementation of {@link LockDirectory}. */
+public final class QueueDirectory implements LockDirectory {
+    private static final int MAX_LOCKS = 1000;
+    private static final int MAX_LISTED = 100;
+
+    /** Among how many holders of one lock a token is looked for. */
+    private static final int MAX_SEARCHED = 20_000;
+
+    private static final int READS_AT_ONCE = 16;
+
+    private final Keys keys;
+    private final Supplier<CompletableFuture<?>> roleCheck;
+    private final Scheduler scheduler;
+    private final LeaseKeeper keeper;
+
+    /** @param roleCheck fails unless the members let this process administer the cluster */
+    public QueueDirectory(Keys keys, Supplier<CompletableFuture<?>> roleCheck, Scheduler scheduler, LeaseKeeper keeper) {
+        this.keys = keys;
+        this.roleCheck = roleCheck;
+        this.scheduler = scheduler;
+        this.keeper = keeper;
+    }
+
+    @Override
+    public CompletableFuture<Page> list(String namePrefix, String cursor, int limit) {
+        if (limit < 1 || limit > MAX_LOCKS) {
+            throw new IllegalArgumentException("limit: " + limit + " must be from 1 to " + MAX_LOCKS);
+        }
+        List<Span> spans = QueueKeys.spansOfPrefix(Objects.requireNonNull(namePrefix, "namePrefix"));
+        QueueScan scan = new QueueScan(keys, spans, name -> name.startsWith(namePrefix), keyOf(cursor), limit);
+        return scheduler.forApplication(scan.run().thenCompose(found -> {
+            ByteString next = found.next();
+            return states(found.queues())
+                    .thenApply(locks ->
+                            new Page(locks, next == null ? null : HexFormat.of().formatHex(next.toByteArray())));
+        }));
+    }
+
+    private static ByteString keyOf(String cursor) {
+        try {
+            return ByteString.copyFrom(HexFormat.of().parseHex(cursor));
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(
+                    "cursor: " + Names.quote(ByteString.copyFromUtf8(cursor))
+                            + " must be empty, or the one that an earlier page has given",
+                    e);
+        }
+    }
+
+    @Override
+    public CompletableFuture<List<LockState>> find(String name) {
+        return scheduler.forApplication(queues(name).thenCompose(this::states));
+    }
+
+    private CompletableFuture<List<QueueKeys>> queues(String name) {
+        return new QueueScan(keys, QueueKeys.spansOfName(Names.check(name)), name::equals, ByteString.EMPTY, MAX_LOCKS)
+                .run()
+                .thenApply(found -> {
+                    if (found.next() != null) {
+                        throw new StoreException(
+                                StoreException.Kind.RESULT_TOO_LARGE,
+                                "name: too many keys that are not a lock's begin with "
+                                        + Names.quote(ByteString.copyFromUtf8(name + "/")) + "; name a lock");
+                    }
+                    return found.queues();
+                });
+    }
+
+    private CompletableFuture<List<LockState>> states(List<QueueKeys> queues) {
+        Contenders contenders = new Contenders(keys, keeper);
+        return each(queues, queue -> content(queue, MAX_LISTED)
+                        .thenCompose(content -> each(content.holders(), entry -> contenders.holder(queue, entry))
+                                .thenCombine(
+                                        each(content.waiters(), entry -> contenders.waiter(queue, entry)),
+                                        (holders, waiters) -> new LockState(
+                                                queue.name(), queue.kind(), holders, waiters, content.unlisted()))))
+                .thenApply(states -> states.stream()
+                        .filter(state -> !state.holders().isEmpty() || !state.waiters().isEmpty())
+                        .toList());
+    }
+
+    private CompletableFuture<QueueKeys.Content> content(QueueKeys queue, int limit) {
+        return keys.txn(queue.read(limit)).thenApply(read -> queue.content(read, limit));
+    }
+
+    @Override
+    public CompletableFuture<Optional<Contender>> free(String name, long token) {
+        Names.check(name);
+        return scheduler.forApplication(roleCheck.get()
+                .thenCompose(allowed -> queues(name))
+                .thenCompose(queues -> each(queues, queue -> free(queue, token)))
+                .thenApply(freed -> freed.stream().flatMap(Optional::stream).findFirst()));
+    }
+
+    private CompletableFuture<Optional<Contender>> free(QueueKeys queue, long token) {
+        return content(queue, MAX_SEARCHED).thenCompose(content -> content.holders().stream()
+                .filter(entry -> entry.createRevision() == token)
+                .findFirst()
+                .map(entry -> new Contenders(keys, keeper).holder(queue, entry).thenCompose(holder -> delete(entry, holder)))
+                .orElseGet(() -> CompletableFuture.completedFuture(Optional.empty())));
+    }
+
+    /** A key holds until it is deleted. But etcd's clients and ShedLock use the same key again, with another token. */
+    private CompletableFuture<Optional<Contender>> delete(KeyValue entry, Contender holder) {
+        Span key = Span.of(entry.key());
+        return keys.txn(Op.when(Compare.createRevision(key, holder.token())).then(Op.delete(key)))
+                .thenApply(result -> result.succeeded() ? Optional.of(holder) : Optional.empty());
+    }
+
+    @Override
+    public CompletableFuture<Long> revoke(long lease) {
+        return scheduler.forApplication(roleCheck.get().thenCompose(allowed -> keys.revoke(lease)));
+    }
+
+    /** The results for all items in their order, of which only a few are under way at once. */
+    private static <T, R> CompletableFuture<List<R>> each(List<T> items, Function<T, CompletableFuture<R>> request) {
+        List<CompletableFuture<R>> results = new ArrayList<>();
+        for (T item : items) {
+            results.add(
+                    results.size() < READS_AT_ONCE
+                            ? request.apply(item)
+                            : results.get(results.size() - READS_AT_ONCE).thenCompose(done -> request.apply(item)));
+        }
+        return CompletableFuture.allOf(results.toArray(CompletableFuture[]::new))
+                .thenApply(done -> results.stream().map(CompletableFuture::join).toList());
+    }
+}

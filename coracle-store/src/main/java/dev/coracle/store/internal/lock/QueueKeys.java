@@ -1,0 +1,132 @@
+package dev.coracle.store.internal.lock;
+
+import com.google.protobuf.ByteString;
+import dev.coracle.store.KeyValue;
+import dev.coracle.store.LockState.Kind;
+import dev.coracle.store.Op;
+import dev.coracle.store.Result;
+import dev.coracle.store.Span;
+import dev.coracle.store.internal.model.Names;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The keys of one lock of any kind, as a process sees them that has not made them. */
+record QueueKeys(Kind kind, String name, Span span) {
+    private static final String SHEDLOCK = "shedlock:";
+
+    /** More than the key of the longest name has. */
+    private static final int MAX_KEY_BYTES = 4096;
+
+    /** Coracle's keys end in the lease and a number, and those of etcd's clients in the lease alone. */
+    private static final Pattern CLAIM = Pattern.compile("(?s).+/0*(\\p{XDigit}{1,16})(?:-\\d+)?");
+
+    private static final Pattern OF_READ_WRITE = Pattern.compile(Names.READ_WRITE_LOCKS + "([^/]+)/(read|write)/[^/]+");
+    private static final Pattern OF_SEMAPHORE = Pattern.compile(Names.SEMAPHORES + "([^/]+)/\\d+/(wait|held)/[^/]+");
+
+    /** The first keys of a lock, in order, and how many there are beside them. */
+    record Content(List<KeyValue> holders, List<KeyValue> waiters, long unlisted) {}
+
+    /** The lock in which a key queues; null if it does not look like such a key. */
+    static @Nullable QueueKeys of(KeyValue entry) {
+        ByteString key = entry.key();
+        if (entry.lease() == 0 || key.size() > MAX_KEY_BYTES) {
+            return null;
+        }
+        String text = key.toStringUtf8();
+        if (text.startsWith(SHEDLOCK)) {
+            return new QueueKeys(Kind.SHEDLOCK, text.substring(SHEDLOCK.length()), Span.of(key));
+        }
+        Matcher claim = CLAIM.matcher(text);
+        if (!claim.matches() || Long.parseUnsignedLong(claim.group(1), 16) != entry.lease()) {
+            return null;
+        }
+        ByteString folder = key.substring(0, key.size() - (text.length() - text.lastIndexOf('/') - 1));
+        Matcher readWrite = OF_READ_WRITE.matcher(text);
+        Matcher semaphore = OF_SEMAPHORE.matcher(text);
+        if (readWrite.matches()) {
+            return inParent(Kind.READ_WRITE_LOCK, readWrite, folder);
+        } else if (semaphore.matches()) {
+            return inParent(Kind.SEMAPHORE, semaphore, folder);
+        }
+        return new QueueKeys(Kind.LOCK, unescape(text.substring(0, text.lastIndexOf('/'))), Span.prefix(folder));
+    }
+
+    private static QueueKeys inParent(Kind kind, Matcher parts, ByteString folder) {
+        ByteString parent = folder.substring(0, folder.size() - parts.group(2).length() - 1);
+        return new QueueKeys(kind, unescape(parts.group(1)), Span.prefix(parent));
+    }
+
+    /** A name that no escaping gives is one of etcd's, and stays as it is. */
+    private static String unescape(String escaped) {
+        String name = escaped.replace("%3A", ":").replace("%2F", "/").replace("%25", "%");
+        return escape(name).equals(escaped) ? name : escaped;
+    }
+
+    /** Unlike {@link Names#escape}, for any length. */
+    private static String escape(String name) {
+        return name.replace("%", "%25").replace("/", "%2F").replace(":", "%3A");
+    }
+
+    /** Where the keys of the locks are whose names begin with a text. */
+    static List<Span> spansOfPrefix(String prefix) {
+        return spans(prefix, "", Span.prefix(SHEDLOCK + prefix));
+    }
+
+    /** Where the keys of the locks of a name are. */
+    static List<Span> spansOfName(String name) {
+        return spans(name, "/", Span.of(SHEDLOCK + name));
+    }
+
+    private static List<Span> spans(String name, String end, Span shedLock) {
+        String escaped = escape(name);
+        return Stream.concat(
+                        Stream.of(name, escaped, Names.READ_WRITE_LOCKS + escaped, Names.SEMAPHORES + escaped)
+                                .map(start -> Span.prefix(start + end)),
+                        Stream.of(shedLock))
+                .distinct()
+                .toList();
+    }
+
+    /** Reads up to so many holders and as many waiters, for {@link #content}. */
+    Op.Txn read(int limit) {
+        return kind == Kind.SEMAPHORE
+                ? Op.all(oldest(below(Names.HELD), limit), oldest(below(Names.WAITING), limit))
+                : Op.all(oldest(span, 2L * limit));
+    }
+
+    private static Op.Get oldest(Span keys, long limit) {
+        return Op.get(keys)
+                .sortedBy(Op.Get.Sort.CREATE_REVISION, false)
+                .withContent(Op.Get.Content.KEYS)
+                .withLimit(limit);
+    }
+
+    private Span below(String folder) {
+        return Span.prefix(span.key().concat(ByteString.copyFromUtf8(folder)));
+    }
+
+    Content content(Result.Txn read, int limit) {
+        Result.Get first = (Result.Get) read.results().get(0);
+        List<KeyValue> keys = first.entries();
+        if (kind == Kind.SEMAPHORE) {
+            Result.Get waiting = (Result.Get) read.results().get(1);
+            return content(keys, waiting.entries(), first.count() + waiting.count(), limit);
+        }
+        long readers = keys.stream().takeWhile(this::isReader).count();
+        int holders = (int) Math.min(keys.size(), Math.max(1, readers));
+        return content(keys.subList(0, holders), keys.subList(holders, keys.size()), first.count(), limit);
+    }
+
+    private static Content content(List<KeyValue> holders, List<KeyValue> waiters, long count, int limit) {
+        List<KeyValue> firstHolders = holders.stream().limit(limit).toList();
+        List<KeyValue> firstWaiters = waiters.stream().limit(limit).toList();
+        return new Content(firstHolders, firstWaiters, count - firstHolders.size() - firstWaiters.size());
+    }
+
+    boolean isReader(KeyValue entry) {
+        return kind == Kind.READ_WRITE_LOCK && below(Names.READ).contains(entry.key());
+    }
+}

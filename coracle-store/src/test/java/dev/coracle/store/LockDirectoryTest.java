@@ -1,0 +1,219 @@
+package dev.coracle.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.coracle.store.internal.facade.DefaultStore;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** An operator's member, and a connected process that holds locks. The simulation checks how soon a holder notices a loss. */
+@Timeout(120)
+class LockDirectoryTest {
+    private static final Duration PATIENT = Duration.ofSeconds(60);
+    private static Store member;
+    private static LockDirectory locks;
+    private Store worker;
+
+    private static Store.Builder patient() {
+        return Store.builder().requestTimeout(PATIENT).leaseTtl(PATIENT);
+    }
+
+    @BeforeAll
+    static void start() throws Exception {
+        member = patient().start(first -> first.raftAddress("127.0.0.1:0").inMemory());
+        locks = member.locks();
+    }
+
+    @BeforeEach
+    void connect() {
+        worker = patient()
+                .processName("worker")
+                .connect(client -> client.addresses(member.member().orElseThrow().raftAddress()));
+    }
+
+    @AfterEach
+    void clear() {
+        worker.close();
+    }
+
+    @AfterAll
+    static void close() {
+        member.close();
+    }
+
+    private static LockState await(String name, Predicate<LockState> condition) {
+        while (!Thread.currentThread().isInterrupted()) {
+            List<LockState> found = locks.find(name).join();
+            if (found.size() == 1 && condition.test(found.get(0))) {
+                return found.get(0);
+            }
+            LockSupport.parkNanos(5_000_000);
+        }
+        throw new AssertionError(locks.find(name).join());
+    }
+
+    private static Contender holderOf(String name) {
+        return locks.find(name).join().get(0).holders().get(0);
+    }
+
+    private void checkHolds() {
+        ((DefaultStore) worker).checkHolds().join();
+    }
+
+    @Test
+    void showsTheHolderWithItsTimeAndTheWaitersInOrder() throws Exception {
+        Instant before = Instant.ofEpochMilli(System.currentTimeMillis());
+        Hold hold = worker.election("a/b:c").campaign("10.0.0.7");
+        Instant after = Instant.now();
+        assertThat(holderOf("a/b:c").process()).isEqualTo("worker");
+        CompletableFuture<Hold> first = member.lock("a/b:c").acquireAsync();
+        await("a/b:c", state -> state.waiters().size() == 1);
+        var unused = worker.lock("a/b:c").acquireAsync();
+
+        LockState state = await(
+                "a/b:c", now -> now.waiters().size() == 2 && now.holders().get(0).since() != null);
+
+        Contender holder = state.holders().get(0);
+        assertThat(holder.token()).isEqualTo(hold.token());
+        assertThat(holder.value()).isEqualTo("10.0.0.7");
+        assertThat(holder.since()).isBetween(before, after);
+        assertThat(holder.warning()).isEmpty();
+        assertThat(state.waiters().get(0).process())
+                .endsWith(" pid " + ProcessHandle.current().pid());
+        assertThat(state.waiters().get(1).process()).isEqualTo("worker");
+        first.cancel(false);
+    }
+
+    @Test
+    void freesOnlyTheHoldThatIsNamed() throws Exception {
+        Hold billing = worker.lock("billing").acquire();
+        Hold other = worker.lock("other").acquire();
+        CompletableFuture<Hold> next = member.lock("billing").acquireAsync();
+        long waiting = await("billing", state -> !state.waiters().isEmpty())
+                .waiters()
+                .get(0)
+                .token();
+        assertThat(locks.free("billing", other.token()).join()).isEmpty();
+        assertThat(locks.free("billing", waiting).join()).isEmpty();
+
+        assertThat(locks.free("billing", billing.token()).join()).isPresent();
+
+        next.join().close();
+        checkHolds();
+        assertThat(billing.lost().join().isValid()).isFalse();
+        assertThatThrownBy(billing::close).hasMessageContaining("its key was deleted");
+        assertThat(other.isValid()).isTrue();
+        assertThat(locks.free("billing", billing.token()).join()).isEmpty();
+    }
+
+    @Test
+    void aWaiterWhoseKeyIsDeletedQueuesAgain() throws Exception {
+        Hold first = member.lock("billing").acquire();
+        List<CompletableFuture<Void>> waiters = IntStream.range(0, 3)
+                .mapToObj(i -> worker.lock("billing").acquireAsync().thenAccept(Hold::close))
+                .toList();
+        long lease = await("billing", state -> state.waiters().size() == 3)
+                .waiters()
+                .get(0)
+                .lease();
+
+        member.keys()
+                .delete(Op.delete(Span.prefix("billing/" + Long.toHexString(lease))))
+                .join();
+        first.close();
+
+        assertThat(waiters).allSatisfy(CompletableFuture::join);
+    }
+
+    @Test
+    void manyHoldsArePagedAndCheckedOneByOne() {
+        List<CompletableFuture<Hold>> holds = IntStream.range(1000, 2200)
+                .mapToObj(i -> worker.lock("job " + i).acquireAsync())
+                .toList();
+        holds.forEach(CompletableFuture::join);
+        List<String> names = new ArrayList<>();
+        for (String cursor = ""; cursor != null; ) {
+            LockDirectory.Page page = locks.list("job 21", cursor, 30).join();
+            page.locks().forEach(state -> names.add(state.name()));
+            cursor = page.next();
+        }
+        assertThat(names)
+                .isEqualTo(IntStream.range(2100, 2200).mapToObj(i -> "job " + i).toList());
+
+        member.keys().delete(Op.delete(Span.prefix("job 21"))).join();
+        checkHolds();
+
+        holds.subList(1100, 1200).forEach(hold -> hold.join().lost().join());
+        assertThat(holds.subList(0, 1100)).allMatch(hold -> hold.join().isValid());
+    }
+
+    @Test
+    void listsEveryKindAndNoOtherKeys() throws Exception {
+        long lease = member.keys().grant(PATIENT).join().id();
+        member.keys()
+                .txn(Op.all(
+                        Op.put("/etcd/lock/" + Long.toHexString(lease), "").withLease(lease),
+                        Op.put("service/10", "").withLease(lease),
+                        Op.put("plain", ""),
+                        Op.put("shedlock:report", "host-7 uuid 01").withTtl(PATIENT)))
+                .join();
+        Hold reader = worker.readWriteLock("index").readLock().acquire();
+        worker.readWriteLock("index").readLock().acquire();
+        var unusedWriter = worker.readWriteLock("index").writeLock().acquireAsync();
+        Hold permit = worker.semaphore("pool", 1).acquire();
+        CompletableFuture<Hold> next = worker.semaphore("pool", 1).acquireAsync();
+        await("index", state -> state.waiters().size() == 1);
+        await("pool", state -> state.waiters().size() == 1);
+
+        assertThat(locks.list("", "", 10).join().locks())
+                .map(state -> state.kind() + " " + state.name() + " " + state.holders().size())
+                .containsExactly("LOCK /etcd/lock 1", "READ_WRITE_LOCK index 2", "SEMAPHORE pool 1", "SHEDLOCK report 1");
+        assertThat(holderOf("index").reader()).isTrue();
+        assertThat(holderOf("report").process()).isEqualTo("host-7");
+        assertThat(holderOf("report").since()).isNotNull();
+        assertThat(holderOf("/etcd/lock").warning().orElseThrow()).contains(Long.toHexString(lease));
+
+        assertThat(locks.free("index", reader.token()).join()).isPresent();
+        assertThat(locks.free("pool", permit.token()).join()).isPresent();
+        assertThat(locks.free("report", holderOf("report").token()).join()).isPresent();
+        locks.revoke(lease).join();
+        next.join();
+        assertThat(locks.list("", "", 10).join().locks()).map(LockState::name).containsExactly("index", "pool");
+    }
+
+    @Test
+    void aLockNeedsNoRoomForTheName() throws Exception {
+        StoreStatus status = member.status();
+        member.setLimits(new StoreLimits(status.liveBytes() + 350, status.limits().historyBytes()));
+        try (Hold hold = worker.lock("tight").acquire()) {
+            assertThat(holderOf("tight").token()).isEqualTo(hold.token());
+            assertThat(holderOf("tight").process()).isNull();
+
+            member.setLimits(status.limits());
+
+            await("tight", state -> "worker".equals(state.holders().get(0).process()));
+        } finally {
+            member.setLimits(status.limits());
+        }
+    }
+
+    @Test
+    void refusesBadArguments() {
+        assertThatThrownBy(() -> locks.list("", "", 0).join()).hasMessage("limit: 0 must be from 1 to 1000");
+        assertThatThrownBy(() -> locks.list("", "page 2", 1).join()).hasMessageStartingWith("cursor: \"page 2\"");
+        assertThatThrownBy(() -> Store.builder().processName("")).hasMessageStartingWith("processName: 0 characters");
+    }
+}
