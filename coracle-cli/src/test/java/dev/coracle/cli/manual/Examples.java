@@ -148,7 +148,11 @@ final class Examples {
             super(URI.create("page:///" + packageOf(user) + "/Line" + block.line() + ".java"), Kind.SOURCE);
             page = block.page().name();
             String code = PACKAGE.matcher(block.code()).replaceFirst("");
-            int body = IMPORT.matcher(code).results().mapToInt(found -> found.end()).max().orElse(0);
+            int body = IMPORT.matcher(code)
+                    .results()
+                    .mapToInt(found -> found.end())
+                    .max()
+                    .orElse(0);
             String imports = form == Form.FILE && body > 0 ? "" : USUAL_IMPORTS + importsOf(block.page());
             String type = "abstract class Line" + block.line() + " {" + fields(block.given());
             text = "\n".repeat(block.line() - 1) + "package " + packageOf(user) + ";" + imports + "\n"

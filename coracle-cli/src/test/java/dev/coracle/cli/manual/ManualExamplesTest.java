@@ -46,8 +46,11 @@ class ManualExamplesTest {
         Examples.compile(pages, folder);
         return pages.stream()
                 .filter(page -> PROGRAMS.containsKey(page.name()))
-                .map(page -> DynamicTest.dynamicTest(page.name(), () -> assertThat(run(page).lines())
-                        .containsSubsequence(page.blocks("text").get(0).code().split("\n"))));
+                .map(page -> DynamicTest.dynamicTest(
+                        page.name(),
+                        () -> assertThat(run(page).lines())
+                                .containsSubsequence(
+                                        page.blocks("text").get(0).code().split("\n"))));
     }
 
     private Page withOwnPortAndDirectory(Page page) {
@@ -61,7 +64,8 @@ class ManualExamplesTest {
     private String run(Page page) throws Exception {
         PrintStream console = System.out;
         var printed = new ByteArrayOutputStream();
-        try (var loader = new URLClassLoader(new URL[] {folder.toUri().toURL()}, getClass().getClassLoader())) {
+        try (var loader = new URLClassLoader(
+                new URL[] {folder.toUri().toURL()}, getClass().getClassLoader())) {
             System.setOut(new PrintStream(printed, true, UTF_8));
             loader.loadClass(Examples.packageOf(page) + "." + PROGRAMS.get(page.name()))
                     .getMethod("main", String[].class)

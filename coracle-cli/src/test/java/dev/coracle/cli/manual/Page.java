@@ -45,7 +45,10 @@ record Page(String name, String text) {
     }
 
     static List<Page> all() throws IOException {
-        return files().stream().filter(file -> file.endsWith(".md")).map(Page::read).toList();
+        return files().stream()
+                .filter(file -> file.endsWith(".md"))
+                .map(Page::read)
+                .toList();
     }
 
     /** The paths of the project's files below its root, without what a build or a tool has written. */

@@ -44,7 +44,8 @@ class ReadmeTest {
         Map<String, String> poms = new TreeMap<>();
         Queue<String> wanted = new ArrayDeque<>();
         String listed = matches(INSTALL, readme.text()).get(0);
-        for (String folder : matches("<module>(.*)</module>", Page.read("pom.xml").text())) {
+        for (String folder :
+                matches("<module>(.*)</module>", Page.read("pom.xml").text())) {
             String pom = Page.read(folder + "/pom.xml").text();
             String artifact =
                     matches("(?m)^  <artifactId>(.*)</artifactId>", pom).get(0);
