@@ -81,7 +81,7 @@ final class ClusterOperations {
 
     private static void print(List<MemberReport> reports, List<String> problems, PrintWriter out) {
         ClusterTable.lines(reports).forEach(out::println);
-        for (List<String> paragraph : List.of(ClusterTable.transfers(reports), problems)) {
+        for (List<String> paragraph : List.of(ClusterTable.usage(reports), ClusterTable.transfers(reports), problems)) {
             if (!paragraph.isEmpty()) {
                 out.println();
                 paragraph.forEach(out::println);
@@ -119,6 +119,12 @@ final class ClusterOperations {
                         .put("sentBytes", transfer.sentBytes())
                         .put("totalBytes", transfer.totalBytes());
             }
+            ArrayNode usage = member.putArray("usage");
+            report.usage()
+                    .forEach(each -> usage.addObject()
+                            .put("name", each.name())
+                            .put("usedBytes", each.usedBytes())
+                            .put("limitBytes", each.limitBytes()));
         }
         problems.forEach(json.putArray("problems")::add);
         return json.toString();

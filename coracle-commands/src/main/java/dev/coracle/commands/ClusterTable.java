@@ -4,6 +4,7 @@ import dev.coracle.Member;
 import dev.coracle.MemberReport;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
@@ -39,6 +40,17 @@ final class ClusterTable {
                         .map(transfer -> name(transfer.receiver()) + " receives the snapshot at " + transfer.index()
                                 + " from " + name(report.member().id()) + ": " + bytes(transfer.sentBytes()) + " of "
                                 + bytes(transfer.totalBytes())))
+                .toList();
+    }
+
+    /** One line for each limit of the state, as the member that has applied most reports it. */
+    static List<String> usage(List<MemberReport> reports) {
+        return reports.stream()
+                .filter(report -> !report.usage().isEmpty())
+                .max(Comparator.comparingLong(MemberReport::applied))
+                .stream()
+                .flatMap(report -> report.usage().stream())
+                .map(usage -> usage.name() + ": " + bytes(usage.usedBytes()) + " of " + bytes(usage.limitBytes()))
                 .toList();
     }
 
