@@ -2,13 +2,16 @@ package dev.coracle.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.TlsFiles;
 import dev.coracle.examples.ThisProgram;
+import dev.coracle.store.Store;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -28,13 +31,13 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * An operator who follows the guide: every command on the page runs in its order, in a shell, with real members and
+ * An operator who follows the guide: every command of each page runs in its order, in a shell, with real members and
  * certificates. Only the ports differ.
  */
 @Tag("long")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 class OperatingGuideTest {
-    private static final Path PAGE = Path.of(System.getProperty("coracle.root"), "docs/guide/operating.md");
+    private static final Path GUIDE = Path.of(System.getProperty("coracle.root"), "docs/guide");
     private static final Pattern COMMAND = Pattern.compile("(openssl|export|curl|\\./coracle) .*");
     private static final Pattern PORT = Pattern.compile("127\\.0\\.0\\.1([:-])(\\d{4,5})");
 
@@ -44,11 +47,15 @@ class OperatingGuideTest {
     private final Map<String, String> environment = new HashMap<>();
     private final Map<String, String> ports = new HashMap<>();
     private final Map<String, Process> members = new HashMap<>();
+
+    /** The commands that have not run yet, by page. */
+    private final Map<String, Iterator<String>> pages = new HashMap<>();
+
+    /** Those of the page that is open. */
     private Iterator<String> commands;
 
     @BeforeEach
     void prepare() throws IOException {
-        commands = commands().iterator();
         String java = ThisProgram.command(ThisProgram.SMALL, Main.class.getName()).stream()
                 .map(word -> "'" + word + "'")
                 .collect(Collectors.joining(" "));
@@ -61,59 +68,124 @@ class OperatingGuideTest {
         members.values().forEach(member -> member.destroyForcibly().onExit().join());
     }
 
-    /** The commands of the page, without comments, each on one line. */
-    private static List<String> commands() throws IOException {
-        String page = Files.readString(PAGE).replace("\\\n", " ");
-        return page.lines()
+    /** Turns to a page, and continues behind the last of its commands that has run. */
+    private void open(String page) throws IOException {
+        String text = Files.readString(GUIDE.resolve(page + ".md")).replace("\\\n", " ");
+        commands = pages.computeIfAbsent(page, first -> text.lines()
                 .filter(line -> line.startsWith("    "))
-                .map(line -> line.strip().replaceAll("\\s+#.*", ""))
+                .map(String::strip)
                 .filter(line -> COMMAND.matcher(line).matches())
-                .toList();
+                .iterator());
     }
 
     @Test
-    void everyCommandDoesWhatThePageSays() throws Exception {
+    void everyCommandDoesWhatItsPageSays() throws Exception {
+        startAClusterWithTls();
+        assertThat(addAVisit("60062")).isEqualTo(1);
+        troubleshoot();
+        upgrade();
+        changeMembers();
+        backUpAndRestore();
+        recover();
+
+        pages.forEach((page, left) -> assertThat(left)
+                .as("commands of %s that are not tried here", page)
+                .isExhausted());
+    }
+
+    private void startAClusterWithTls() throws Exception {
+        open("tls");
         follow("openssl req .* authority.pem", "");
         follow("openssl req .* member.pem", "");
+        follow("openssl req .* client.pem", "");
         follow("export CORACLE_CACERT=.*", "");
-        follow("./coracle memstore .*:60061 .*", "memstore ready: id 1, .*");
-        follow("./coracle memstore .*:60062 .*", "memstore ready: id 2, .*");
-        follow("./coracle memstore .*:60063 .*", "memstore ready: id 3, .*");
-        follow("curl -X PUT .*/store/1/hello", "OK");
-        follow("curl .*/store/1", "hello");
 
+        open("start-a-cluster");
+        follow("./coracle store .*:60061 .*", "store ready: id 1, .*");
+        follow("./coracle store .*:60062 .*", "store ready: id 2, .*");
+        follow("./coracle store .*:60063 .*", "store ready: id 3, .*");
         follow("export CORACLE_AT=.*", "");
-        assertThat(follow(
-                        "./coracle cluster status",
-                        "NODE +ADDRESS +ROLE .*\n1 +\\S+ +leader for .*\n2 .* voter .*\n3 .*"))
-                .doesNotContain("does not answer");
+        followStatus();
+        follow("curl .*/health/ready", ".+");
+
+        open("tls");
+        follow("./coracle cluster members .* client.key", "1 .*\n2 .*\n3 .*");
+    }
+
+    private void troubleshoot() throws Exception {
+        open("troubleshooting");
+        followStatus();
         follow("curl .*/log/dev.coracle.node=debug", "OK");
+    }
 
-        follow("./coracle memstore .*:60064 .* --learner", "memstore ready: id 4, .*");
-        follow("./coracle cluster promote 4", "1 .*leader\n2 .*\n3 .*\n4 .* voter");
-        kill("60063");
-        follow("./coracle memstore .*:60065 .* --replaces 3", "memstore ready: id 5, .*");
-        follow("./coracle cluster remove 4", "1 .*\n2 .*\n5 .* voter");
+    private void upgrade() throws Exception {
+        open("upgrades");
+        followStatus();
+        members.get("60063").destroy();
+        assertThat(members.get("60063").waitFor()).isZero();
+        follow("./coracle store .*:60063 .*", "store ready: id 3, .*");
+        follow("curl .*/health/ready", ".+");
+        followStatus();
+        follow("./coracle describe metadata data3", ".*term.*");
+    }
+
+    private void changeMembers() throws Exception {
+        open("membership");
+        follow("./coracle store .*:60064 .*", "store ready: id 4, .*");
+        follow("./coracle cluster members", "1 .*\n2 .*\n3 .*\n4 .*");
+        follow("./coracle cluster demote 4", "1 .*\n2 .*\n3 .*\n4 .* learner");
+        follow("./coracle cluster promote 4", "1 .*\n2 .*\n3 .*\n4 .* voter");
+        follow("./coracle cluster remove 4", "1 .*\n2 .*\n3 [^\n]*");
         assertThat(members.get("60064").waitFor()).isZero();
+        kill("60063");
+        follow("./coracle store .*:60065 .* --replaces 3", "store ready: id 5, .*");
         follow("./coracle cluster transfer 2", "1 .* voter\n2 .* leader\n5 .*");
+    }
 
+    private void backUpAndRestore() throws Exception {
+        open("backup-and-recovery");
         follow("./coracle cluster backup monday.backup", "(coracle: 0 MB so far\n)*monday.backup: \\d+ bytes");
-        follow("./coracle cluster restore monday.backup .*", "done: start the member in restored, .*");
-        follow("./coracle memstore .*:60066 .* restored", "memstore ready: id 1, .*");
-        assertThat(run("curl -s http://127.0.0.1:8006/store/1", 0)).isEqualTo("hello");
-
+        assertThat(addAVisit("60061")).isEqualTo(2);
+        // This waits for all members, so the write is in the log of member 1, which is recovered later.
+        run("./coracle cluster verify", 0);
         kill("60062");
         kill("60065");
         kill("60061");
-        String recover = commands.next();
-        assertThat(recover).matches("\\./coracle cluster recover memstore-data/127.0.0.1-60061");
-        assertThat(run("echo | " + recover, 1)).contains("its last entry: term ", "nothing was changed");
-        assertThat(run("echo 127.0.0.1-60061 | " + recover, 0)).contains("done: start the member as ever");
-        start("./coracle memstore --raft-addr 127.0.0.1:60061 --web-server 127.0.0.1:8001");
-        assertThat(run("curl -s http://127.0.0.1:8001/store/1", 0)).isEqualTo("hello");
-        assertThat(run("./coracle cluster members --at 127.0.0.1:60061", 0)).matches("1 .* leader");
 
-        assertThat(commands.hasNext()).as("commands that are not tried here").isFalse();
+        follow("./coracle cluster restore monday.backup .*", "done: start the member in restored1, .*");
+        follow("./coracle store .*:60071 .*", "store ready: id 1, .*");
+        follow("./coracle store .*:60072 .*", "store ready: id \\d+, .*");
+        assertThat(addAVisit("60072")).as("the backup has the first visit only").isEqualTo(2);
+        kill("60072");
+        kill("60071");
+    }
+
+    private void recover() throws Exception {
+        String recover = commands.next();
+        assertThat(recover).isEqualTo("./coracle cluster recover data1");
+        assertThat(run("echo | " + recover, 1)).contains("its last entry: term ", "nothing was changed");
+        assertThat(run("echo data1 | " + recover, 0)).contains("done: start the member as ever");
+        start("./coracle store --raft-address 127.0.0.1:60061 --data-dir data1 --companions 127.0.0.1:60062");
+        assertThat(addAVisit("60061")).isEqualTo(3);
+        assertThat(run("./coracle cluster members --at 127.0.0.1:60061", 0)).matches("1 .* leader");
+    }
+
+    /** Counts as the guide's Java client does, and returns the new count. */
+    private long addAVisit(String port) throws IOException {
+        String address = onThisMachine("127.0.0.1:" + port);
+        TlsFiles files = TlsFiles.of(
+                folder.resolve("client.pem"), folder.resolve("client.key"), folder.resolve("authority.pem"));
+        try (Store store = Store.builder()
+                .requestTimeout(Duration.ofMinutes(1))
+                .connect(client -> client.addresses(address).tls(files.channel()))) {
+            return store.counter("visits").add(1);
+        }
+    }
+
+    private void followStatus() throws Exception {
+        assertThat(follow("./coracle cluster status", "NODE +ADDRESS +ROLE .*\n1 .*\n2 .*\n3 .*"))
+                .contains("leader for")
+                .doesNotContain("does not answer");
     }
 
     /** Runs the next command of the page, which must be this one, and compares what it prints. */
@@ -127,7 +199,7 @@ class OperatingGuideTest {
                 environment.put(variable.split("=")[0], variable.split("=", 2)[1]);
             }
             printed = "";
-        } else if (next.startsWith("./coracle memstore ")) {
+        } else if (next.startsWith("./coracle store ")) {
             printed = start(next);
         } else {
             printed = run(next.replace("curl ", "curl -s "), 0);
@@ -149,7 +221,7 @@ class OperatingGuideTest {
         for (String line = member.inputReader().readLine();
                 line != null;
                 line = member.inputReader().readLine()) {
-            if (line.startsWith("memstore ready")) {
+            if (line.startsWith("store ready")) {
                 return line;
             }
             printed.append(line).append('\n');
