@@ -112,6 +112,7 @@ class EtcdServerTest extends Served {
                 .contains("certificates");
         assertThat(client.failure("etcdserverpb.Cluster/MemberRemove")).contains("coracle cluster remove");
         assertThat(client.failure(MAINTENANCE + "Snapshot")).contains("coracle cluster backup");
+        assertThat(client.failure("coracle.Peer/Call")).endsWith("give the member's Raft address");
         assertThat(client.failure(MAINTENANCE + "Alarm", 1, 1)).startsWith("UNIMPLEMENTED");
     }
 
@@ -175,7 +176,8 @@ class EtcdServerTest extends Served {
             assertThat(http.get("/health?serializable=true").status()).isEqualTo(200);
             assertThat(http.get("/livez").status()).isEqualTo(200);
             assertThat(http.get("/readyz").toString()).startsWith("503").contains("[-]linearizable_read failed");
-            assertThat(http.post("/v3/kv/range", "{'key':'YQ=='}", "Grpc-Metadata-Hasleader: true").toString())
+            assertThat(http.post("/v3/kv/range", "{'key':'YQ=='}", "Grpc-Metadata-Hasleader: true")
+                            .toString())
                     .startsWith("503 {\"code\":14,\"message\":\"etcdserver: no leader\"");
         }
     }
@@ -248,7 +250,9 @@ class EtcdServerTest extends Served {
         assertThat(client.failure(move, 1, 1)).startsWith("UNIMPLEMENTED");
         try (Store first = Members.found();
                 Store second = Members.join(first);
-                EtcdServer allowing = EtcdServer.builder(Members.ANY_PORT).allowMoveLeader(true).start(first);
+                EtcdServer allowing = EtcdServer.builder(Members.ANY_PORT)
+                        .allowMoveLeader(true)
+                        .start(first);
                 RawClient mover = new RawClient(allowing)) {
             long target = second.member().orElseThrow().id();
             assertThat(mover.failure(move, 1, 99)).isEqualTo("FAILED_PRECONDITION: etcdserver: bad leader transferee");

@@ -98,7 +98,9 @@ class GatewayTest extends Served {
     @Test
     void eachMessageOfAStreamIsOneChunkAndSoIsItsFailure() throws IOException {
         RawHttp watch = http();
-        watch.post(WATCH, "{'create_request':{'key':'dw=='}}\n{'create_request':{'key':'dw==','watch_id':'9','filters':['NOPUT']}}");
+        watch.post(
+                WATCH,
+                "{'create_request':{'key':'dw=='}}\n{'create_request':{'key':'dw==','watch_id':'9','filters':['NOPUT']}}");
         assertThat(watch.chunk()).startsWith("{\"result\":{\"header\":").endsWith("\"created\":true}}\n");
         assertThat(watch.result().get("watch_id").getAsString()).isEqualTo("9");
         String value = zeros(300_000);
@@ -125,7 +127,8 @@ class GatewayTest extends Served {
 
     @Test
     void aWaiterThatHangsUpLeavesTheQueue() throws Exception {
-        JsonObject held = http().post("/v3/lock/lock", "{'name':'cQ==','lease':'" + grant() + "'}").json();
+        JsonObject held = http().post("/v3/lock/lock", "{'name':'cQ==','lease':'" + grant() + "'}")
+                .json();
         RawHttp waiter = http().send(RawHttp.request("/v3/lock/lock", "{'name':'cQ==','lease':'" + grant() + "'}"));
         Members.until(() -> count("q") == 2);
         waiter.close();
@@ -136,7 +139,8 @@ class GatewayTest extends Served {
 
     @Test
     void noPageInABrowserChangesAnything() throws IOException {
-        for (String header : List.of("Origin: http://other", "Origin: null", "Origin: http://store", "Sec-Fetch-Site: same-site")) {
+        for (String header :
+                List.of("Origin: http://other", "Origin: null", "Origin: http://store", "Sec-Fetch-Site: same-site")) {
             assertThat(http().post(PUT, "{'key':'eC94'}", header).status()).isEqualTo(403);
         }
         assertThat(http().get(PUT + "?key=eC94").headers()).containsEntry("allow", "POST");
@@ -146,22 +150,32 @@ class GatewayTest extends Served {
     @Test
     void whatIsTooLargeOrNoHttpIsRefusedBeforeItsEnd() throws IOException {
         String head = "POST " + PUT + " HTTP/1.1\r\n";
-        assertThat(http().send(head + "Content-Length: 9000000000\r\nExpect: 100-continue\r\n\r\n").answer().toString())
+        assertThat(http().send(head + "Content-Length: 9000000000\r\nExpect: 100-continue\r\n\r\n")
+                        .answer()
+                        .toString())
                 .startsWith("413 {\"code\":3,\"message\":\"etcdserver: request is too large\"");
-        assertThat(http().send(head + "Transfer-Encoding: chunked\r\n\r\nffffff\r\n" + " ".repeat(4 << 20)).answer().status())
+        assertThat(http().send(head + "Transfer-Encoding: chunked\r\n\r\nffffff\r\n" + " ".repeat(4 << 20))
+                        .answer()
+                        .status())
                 .isEqualTo(413);
-        assertThat(http().send(head + "Cookie: " + "x".repeat(20_000)).answer().status()).isEqualTo(431);
-        assertThat(http().send(head + "Content-Length: -1\r\n\r\n").answer().status()).isEqualTo(400);
+        assertThat(http().send(head + "Cookie: " + "x".repeat(20_000)).answer().status())
+                .isEqualTo(431);
+        assertThat(http().send(head + "Content-Length: -1\r\n\r\n").answer().status())
+                .isEqualTo(400);
         assertThat(http().send("good morning to you\r\n").answer().status()).isEqualTo(400);
-        assertThat(http().post(PUT, "{'x':" + "[".repeat(100_000)).toString()).startsWith("400").contains("levels deep");
-        assertThat(http().post(PUT, "{'key':'YQ==','value':'" + zeros(1_700_000) + "'}").toString())
+        assertThat(http().post(PUT, "{'x':" + "[".repeat(100_000)).toString())
+                .startsWith("400")
+                .contains("levels deep");
+        assertThat(http().post(PUT, "{'key':'YQ==','value':'" + zeros(1_700_000) + "'}")
+                        .toString())
                 .startsWith("400")
                 .contains("request is too large");
     }
 
     @Test
     void aClientMayAskBeforeItSendsItsBody() throws IOException {
-        RawHttp http = http().send("POST /v3/auth/status HTTP/1.1\r\nContent-Length: 2\r\nExpect: 100-continue\r\n\r\n");
+        RawHttp http =
+                http().send("POST /v3/auth/status HTTP/1.1\r\nContent-Length: 2\r\nExpect: 100-continue\r\n\r\n");
         assertThat(http.answer().status()).isEqualTo(100);
         assertThat(http.send("{}").answer().status()).isEqualTo(200);
     }
@@ -187,7 +201,8 @@ class GatewayTest extends Served {
         Socket narrow = new Socket();
         narrow.setReceiveBufferSize(4096);
         RawHttp watch = http(narrow);
-        assertThat(watch.post(WATCH, "{'create_request':{'key':'Ymln','prev_kv':true,'start_revision':" + first + "}}").status())
+        assertThat(watch.post(WATCH, "{'create_request':{'key':'Ymln','prev_kv':true,'start_revision':" + first + "}}")
+                        .status())
                 .isEqualTo(200);
         Members.until(() -> count("none") == 0 && server.calls() == 0);
     }

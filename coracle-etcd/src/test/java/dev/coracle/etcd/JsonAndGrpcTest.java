@@ -40,10 +40,21 @@ class JsonAndGrpcTest {
 
     /** Methods and their paths. Those that are named twice are called more often. */
     private static final List<String> CALLS = List.of(
-            "Range kv/range", "Put kv/put", "Put kv/put", "DeleteRange kv/deleterange", "Txn kv/txn", "Txn kv/txn",
-            "LeaseGrant lease/grant", "LeaseGrant lease/grant", "LeaseRevoke lease/revoke",
-            "LeaseTimeToLive lease/timetolive", "Campaign election/campaign", "Proclaim election/proclaim",
-            "Leader election/leader", "Resign election/resign", "Alarm maintenance/alarm",
+            "Range kv/range",
+            "Put kv/put",
+            "Put kv/put",
+            "DeleteRange kv/deleterange",
+            "Txn kv/txn",
+            "Txn kv/txn",
+            "LeaseGrant lease/grant",
+            "LeaseGrant lease/grant",
+            "LeaseRevoke lease/revoke",
+            "LeaseTimeToLive lease/timetolive",
+            "Campaign election/campaign",
+            "Proclaim election/proclaim",
+            "Leader election/leader",
+            "Resign election/resign",
+            "Alarm maintenance/alarm",
             "Defragment maintenance/defragment");
 
     private final Random random = new Random(SEED);
@@ -79,7 +90,10 @@ class JsonAndGrpcTest {
     private Message request(MethodDescriptor method, int number) {
         return switch (method.getName()) {
             case "LeaseGrant" ->
-                LeaseGrantRequest.newBuilder().setID(1 + random.nextInt(3)).setTTL(600).build();
+                LeaseGrantRequest.newBuilder()
+                        .setID(1 + random.nextInt(3))
+                        .setTTL(600)
+                        .build();
             case "Campaign" ->
                 CampaignRequest.newBuilder()
                         .setName(ByteString.copyFromUtf8("e" + number))
@@ -110,7 +124,11 @@ class JsonAndGrpcTest {
     private void compareHistories(RawClient grpc, RawHttp http) throws IOException {
         ByteString all = ByteString.copyFrom(new byte[1]);
         Message request = WatchRequest.newBuilder()
-                .setCreateRequest(WatchCreateRequest.newBuilder().setKey(all).setRangeEnd(all).setStartRevision(1).setPrevKv(true))
+                .setCreateRequest(WatchCreateRequest.newBuilder()
+                        .setKey(all)
+                        .setRangeEnd(all)
+                        .setStartRevision(1)
+                        .setPrevKv(true))
                 .build();
         RawClient.Exchange watch = grpc.open(RawClient.WATCH).sendBytes(request.toByteArray());
         http.post("/v3/watch", json(request, true).toString());
@@ -133,13 +151,17 @@ class JsonAndGrpcTest {
     @Test
     void aDamagedRequestIsRefusedOrBecomesAValidMessage() throws IOException {
         System.out.println("seed " + SEED);
-        List<String> splinters = List.of("{", "}", "[", "]", "\"", "\\", "\\u", ",", ":", "-", "e9", "null", "\0", "\377", "{}", "9".repeat(20));
+        List<String> splinters = List.of(
+                "{", "}", "[", "]", "\"", "\\", "\\u", ",", ":", "-", "e9", "null", "\0", "\377", "{}", "9".repeat(20));
         for (int i = 0; i < 3_000; i++) {
             Message request = message(TxnRequest.getDescriptor(), 0);
             StringBuilder text = new StringBuilder(json(request, true).toString());
             assertThat(parse(text)).as("seed %d: %s", SEED, text).isEqualTo(request);
             int at = random.nextInt(text.length());
-            text.replace(at, at + random.nextInt(8), random.nextBoolean() ? "" : splinters.get(random.nextInt(splinters.size())));
+            text.replace(
+                    at,
+                    at + random.nextInt(8),
+                    random.nextBoolean() ? "" : splinters.get(random.nextInt(splinters.size())));
             try {
                 parse(text);
             } catch (StatusRuntimeException e) {
@@ -150,7 +172,8 @@ class JsonAndGrpcTest {
 
     private static Message parse(CharSequence text) throws IOException {
         byte[] body = text.toString().getBytes(ISO_8859_1);
-        return DynamicMessage.parseFrom(TxnRequest.getDescriptor(), new JsonRequests(Messages.TXN, body, body.length).next());
+        return DynamicMessage.parseFrom(
+                TxnRequest.getDescriptor(), new JsonRequests(Messages.TXN, body, body.length).next());
     }
 
     private Message message(Descriptor type, int depth) {
@@ -160,7 +183,8 @@ class JsonAndGrpcTest {
                 for (int left = depth < 4 ? random.nextInt(3) : 0; left > 0; left--) {
                     message.addRepeatedField(field, value(field, depth));
                 }
-            } else if (field.getName().equals("key") || random.nextInt(field.getContainingOneof() == null ? 4 : 2) == 0) {
+            } else if (field.getName().equals("key")
+                    || random.nextInt(field.getContainingOneof() == null ? 4 : 2) == 0) {
                 message.setField(field, value(field, depth));
             }
         }
@@ -172,7 +196,10 @@ class JsonAndGrpcTest {
             case MESSAGE -> message(field.getMessageType(), depth + 1);
             case BYTE_STRING -> bytes();
             case BOOLEAN -> random.nextBoolean();
-            case ENUM -> field.getEnumType().getValues().get(random.nextInt(field.getEnumType().getValues().size()));
+            case ENUM ->
+                field.getEnumType()
+                        .getValues()
+                        .get(random.nextInt(field.getEnumType().getValues().size()));
             default -> random.nextInt(10) == 0 ? random.nextLong() : (long) random.nextInt(4);
         };
     }
@@ -187,18 +214,20 @@ class JsonAndGrpcTest {
         boolean other = varied && random.nextBoolean();
         if (value instanceof Message message) {
             JsonObject object = new JsonObject();
-            message.getAllFields().forEach((field, inner) -> object.add(
-                    other ? field.getJsonName() : field.getName(),
-                    field.getType() == FieldDescriptor.Type.UINT64
-                            ? new JsonPrimitive(Long.toUnsignedString((Long) inner))
-                            : json(inner, varied)));
+            message.getAllFields()
+                    .forEach((field, inner) -> object.add(
+                            other ? field.getJsonName() : field.getName(),
+                            field.getType() == FieldDescriptor.Type.UINT64
+                                    ? new JsonPrimitive(Long.toUnsignedString((Long) inner))
+                                    : json(inner, varied)));
             return object;
         } else if (value instanceof List<?> list) {
             JsonArray array = new JsonArray();
             list.forEach(element -> array.add(json(element, varied)));
             return array;
         } else if (value instanceof ByteString bytes) {
-            return new JsonPrimitive((other ? Base64.getUrlEncoder().withoutPadding() : Base64.getEncoder()).encodeToString(bytes.toByteArray()));
+            return new JsonPrimitive((other ? Base64.getUrlEncoder().withoutPadding() : Base64.getEncoder())
+                    .encodeToString(bytes.toByteArray()));
         } else if (value instanceof EnumValueDescriptor constant) {
             return other ? new JsonPrimitive(constant.getNumber()) : new JsonPrimitive(constant.getName());
         } else if (value instanceof Boolean flag) {

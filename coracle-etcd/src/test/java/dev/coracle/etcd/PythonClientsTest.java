@@ -40,7 +40,8 @@ class PythonClientsTest {
                 for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                     output.append(line).append('\n');
                     if (line.startsWith("kill ")) {
-                        members.get(Integer.parseInt(line.substring("kill ".length()))).kill();
+                        members.get(Integer.parseInt(line.substring("kill ".length())))
+                                .kill();
                         python.getOutputStream().close();
                     }
                 }
@@ -61,8 +62,17 @@ class PythonClientsTest {
         }
         Process pip;
         try {
-            pip = new ProcessBuilder("python3", "-m", "pip", "install", "--quiet", "--no-compile", "--retries=1",
-                            "--target=" + PACKAGES, "patroni[etcd3]==4.1.5", "etcd3gw==2.8.0")
+            pip = new ProcessBuilder(
+                            "python3",
+                            "-m",
+                            "pip",
+                            "install",
+                            "--quiet",
+                            "--no-compile",
+                            "--retries=1",
+                            "--target=" + PACKAGES,
+                            "patroni[etcd3,psycopg2-binary]==4.1.5",
+                            "etcd3gw==2.8.0")
                     .redirectErrorStream(true)
                     .redirectOutput(log.toFile())
                     .start();

@@ -13,10 +13,7 @@ abstract class CallListener extends ServerCall.Listener<byte[]> {
      * @param onReleased runs once, when the call has ended and has no more work under way
      */
     record Admitted(
-            ServerCall<byte[], Response> grpc,
-            Intake intake,
-            Runnable beforeStep,
-            Consumer<CallListener> onReleased) {}
+            ServerCall<byte[], Response> grpc, Intake intake, Runnable beforeStep, Consumer<CallListener> onReleased) {}
 
     final Call call;
 

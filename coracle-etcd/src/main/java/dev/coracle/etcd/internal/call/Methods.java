@@ -99,8 +99,8 @@ public final class Methods extends HandlerRegistry {
                 name,
                 new Method(
                         false,
-                        (admitted, needsLeader) ->
-                                new StreamListener(admitted, method, () -> needsLeader && !knowsLeader.getAsBoolean())));
+                        (admitted, needsLeader) -> new StreamListener(
+                                admitted, method, () -> needsLeader && !knowsLeader.getAsBoolean())));
     }
 
     /** The method of a full name, or null if it is not served. */

@@ -12,7 +12,9 @@ public final class Unserved {
     }
 
     private static String alternative(String method) {
-        if (method.startsWith("etcdserverpb.Auth/")) {
+        if (method.startsWith("coracle.")) {
+            return "this is the port for etcd's clients; give the member's Raft address";
+        } else if (method.startsWith("etcdserverpb.Auth/")) {
             return "it has no users or roles; admit clients by their TLS certificates";
         }
         return switch (method) {
@@ -22,7 +24,8 @@ public final class Unserved {
             case "etcdserverpb.Cluster/MemberPromote" -> "use 'coracle cluster promote'";
             case "etcdserverpb.Cluster/MemberUpdate" -> "see 'coracle cluster replace'";
             case "etcdserverpb.Maintenance/Snapshot" -> "use 'coracle cluster backup'";
-            case "etcdserverpb.Maintenance/MoveLeader" -> "use 'coracle cluster transfer', or start the members with --allow-move-leader";
+            case "etcdserverpb.Maintenance/MoveLeader" ->
+                "use 'coracle cluster transfer', or start the members with --allow-move-leader";
             case "etcdserverpb.Maintenance/Hash", "etcdserverpb.Maintenance/HashKV" -> "use 'coracle cluster verify'";
             case "etcdserverpb.Maintenance/Downgrade" -> "restart the members one by one with the other version";
             case "etcdserverpb.Maintenance/Alarm" ->

@@ -17,6 +17,8 @@ import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Stream;
 import java.util.Locale;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +28,8 @@ import org.jspecify.annotations.Nullable;
 final class Http2Requests extends Http2FrameListenerDecorator {
     /** Refused requests have no place among the calls, and their clients may not take the refusal. */
     private static final int MAX_STREAMS = 1024;
+
+    private static final long LINGER_SECONDS = 5;
 
     private final Gateway gateway;
     private final Http2ConnectionHandler handler;
@@ -45,7 +49,7 @@ final class Http2Requests extends Http2FrameListenerDecorator {
                 Reply reply = stream.removeProperty(key);
                 if (reply != null) {
                     streams--;
-                    reply.exchange.onClosed();
+                    reply.onClosed();
                 }
             }
         });
@@ -79,7 +83,8 @@ final class Http2Requests extends Http2FrameListenerDecorator {
             reply = new Reply(context, handler.connection().stream(id));
             reply.stream.setProperty(key, reply);
             streams++;
-            gateway.begin(reply.exchange, headers.method().toString(), headers.path().toString(), headers::get);
+            gateway.begin(
+                    reply.exchange, headers.method().toString(), headers.path().toString(), headers::get);
         }
         if (last) {
             reply.exchange.onReceived();
@@ -123,6 +128,7 @@ final class Http2Requests extends Http2FrameListenerDecorator {
         private final Http2Stream stream;
         private final Exchange exchange;
         private long grantedBytes;
+        private @Nullable Future<?> lingering;
 
         Reply(ChannelHandlerContext context, Http2Stream stream) {
             this.context = context;
@@ -151,15 +157,26 @@ final class Http2Requests extends Http2FrameListenerDecorator {
             ChannelFuture written =
                     handler.encoder().writeData(context, stream.id(), content, 0, last, context.newPromise());
             if (last) {
-                // A client that is still sending is told to stop.
-                written.addListener(done -> later(() -> end(Http2Error.NO_ERROR)));
+                written.addListener(done -> context.executor().execute(this::linger));
             }
             handler.flush(context);
             return written;
         }
 
-        private void later(Runnable task) {
-            context.executor().execute(task);
+        /** A client that is still sending is told to stop, but not at once: curl would drop the response. */
+        private void linger() {
+            exchange.onClosed();
+            if (stream.state() != Http2Stream.State.CLOSED) {
+                lingering =
+                        context.executor().schedule(() -> end(Http2Error.NO_ERROR), LINGER_SECONDS, TimeUnit.SECONDS);
+            }
+        }
+
+        private void onClosed() {
+            exchange.onClosed();
+            if (lingering != null) {
+                lingering.cancel(false);
+            }
         }
 
         @Override

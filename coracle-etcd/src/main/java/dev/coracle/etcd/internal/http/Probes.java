@@ -31,15 +31,6 @@ public final class Probes {
             Page.JSON,
             "{\"etcdserver\":\"%1$s\",\"etcdcluster\":\"%1$s\",\"storage\":\"%1$s\"}".formatted(Responses.VERSION));
 
-    private static final String GAUGES = """
-            # HELP etcd_server_has_leader Whether this member knows a leader.
-            # TYPE etcd_server_has_leader gauge
-            etcd_server_has_leader %s
-            # HELP etcd_server_is_leader Whether this member leads.
-            # TYPE etcd_server_is_leader gauge
-            etcd_server_is_leader %s
-            """;
-
     private final Backend backend;
     private final @Nullable Supplier<String> metrics;
 
@@ -50,7 +41,8 @@ public final class Probes {
     }
 
     /** What makes the page at a path, or null if there is none. */
-    @Nullable Supplier<CompletableFuture<Response>> find(String path, Map<String, List<String>> query) {
+    @Nullable
+    Supplier<CompletableFuture<Response>> find(String path, Map<String, List<String>> query) {
         return switch (path) {
             case "/version" -> () -> CompletableFuture.completedFuture(VERSION);
             case "/health" ->
@@ -120,10 +112,19 @@ public final class Probes {
     }
 
     private Response scrape() {
-        return page(
-                true,
-                "text/plain; version=0.0.4; charset=utf-8",
-                metrics != null ? metrics.get() : GAUGES.formatted(knowsLeader() ? 1 : 0, backend.raft().isLeader() ? 1 : 0));
+        String text = metrics != null ? metrics.get() : leaderGauges();
+        return page(true, "text/plain; version=0.0.4; charset=utf-8", text);
+    }
+
+    private String leaderGauges() {
+        return """
+                # HELP etcd_server_has_leader Whether this member knows a leader.
+                # TYPE etcd_server_has_leader gauge
+                etcd_server_has_leader %s
+                # HELP etcd_server_is_leader Whether this member leads.
+                # TYPE etcd_server_is_leader gauge
+                etcd_server_is_leader %s
+                """.formatted(knowsLeader() ? 1 : 0, backend.raft().isLeader() ? 1 : 0);
     }
 
     private static Page page(boolean passed, String contentType, String text) {

@@ -25,8 +25,18 @@ record Route(String method, Message request, Message response) {
         add("etcdserverpb.Lease/LeaseGrant", Messages.GRANT, Messages.LEASE_RESPONSE, "lease/grant");
         add("etcdserverpb.Lease/LeaseKeepAlive", Messages.LEASE, Messages.LEASE_RESPONSE, "lease/keepalive");
         add("etcdserverpb.Lease/LeaseRevoke", Messages.LEASE, Messages.HEADER_ONLY, "lease/revoke", "kv/lease/revoke");
-        add("etcdserverpb.Lease/LeaseTimeToLive", Messages.TIME_TO_LIVE, Messages.LEASE_RESPONSE, "lease/timetolive", "kv/lease/timetolive");
-        add("etcdserverpb.Lease/LeaseLeases", Messages.EMPTY, Messages.LEASES_RESPONSE, "lease/leases", "kv/lease/leases");
+        add(
+                "etcdserverpb.Lease/LeaseTimeToLive",
+                Messages.TIME_TO_LIVE,
+                Messages.LEASE_RESPONSE,
+                "lease/timetolive",
+                "kv/lease/timetolive");
+        add(
+                "etcdserverpb.Lease/LeaseLeases",
+                Messages.EMPTY,
+                Messages.LEASES_RESPONSE,
+                "lease/leases",
+                "kv/lease/leases");
         add("v3lockpb.Lock/Lock", Messages.LOCK, Messages.LOCK_RESPONSE, "lock/lock");
         add("v3lockpb.Lock/Unlock", Messages.UNLOCK, Messages.HEADER_ONLY, "lock/unlock");
         add("v3electionpb.Election/Campaign", Messages.CAMPAIGN, Messages.CAMPAIGN_RESPONSE, "election/campaign");
@@ -38,7 +48,11 @@ record Route(String method, Message request, Message response) {
         add("etcdserverpb.Maintenance/Status", Messages.EMPTY, Messages.STATUS_RESPONSE, "maintenance/status");
         add("etcdserverpb.Maintenance/Alarm", Messages.ALARM, Messages.ALARM_RESPONSE, "maintenance/alarm");
         add("etcdserverpb.Maintenance/Defragment", Messages.EMPTY, Messages.HEADER_ONLY, "maintenance/defragment");
-        add("etcdserverpb.Maintenance/MoveLeader", Messages.MOVE_LEADER, Messages.HEADER_ONLY, "maintenance/transfer-leadership");
+        add(
+                "etcdserverpb.Maintenance/MoveLeader",
+                Messages.MOVE_LEADER,
+                Messages.HEADER_ONLY,
+                "maintenance/transfer-leadership");
         add("etcdserverpb.Auth/Authenticate", Messages.EMPTY, Messages.HEADER_ONLY, "auth/authenticate");
         add("etcdserverpb.Auth/AuthStatus", Messages.EMPTY, Messages.AUTH_STATUS_RESPONSE, "auth/status");
         BY_PATH.put("cluster/member/add", unserved("etcdserverpb.Cluster/MemberAdd"));
@@ -68,6 +82,8 @@ record Route(String method, Message request, Message response) {
             return null;
         }
         String rest = matcher.group(1);
-        return BY_PATH.getOrDefault(rest, rest.startsWith("auth/") ? unserved("etcdserverpb.Auth/" + rest.substring("auth/".length())) : null);
+        return BY_PATH.getOrDefault(
+                rest,
+                rest.startsWith("auth/") ? unserved("etcdserverpb.Auth/" + rest.substring("auth/".length())) : null);
     }
 }

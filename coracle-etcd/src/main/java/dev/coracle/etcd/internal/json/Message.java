@@ -23,7 +23,12 @@ public final class Message {
 
     /** @param constants the names of an enum's constants, from 0 on */
     record Field(
-            int number, String name, Type type, boolean repeated, List<String> constants, @Nullable Message inner) {
+            int number,
+            String name,
+            Type type,
+            boolean repeated,
+            List<String> constants,
+            @Nullable Message inner) {
         Message message() {
             return Objects.requireNonNull(inner);
         }
@@ -66,12 +71,14 @@ public final class Message {
         return this;
     }
 
-    @Nullable Field field(int number) {
+    @Nullable
+    Field field(int number) {
         return byNumber.get(number);
     }
 
     /** Finds {@code range_end} also as {@code rangeEnd}, as protobuf's mapping to JSON demands. */
-    @Nullable Field field(String name) {
+    @Nullable
+    Field field(String name) {
         return byName.get(name);
     }
 }

@@ -10,55 +10,160 @@ import static dev.coracle.etcd.internal.json.Message.Type.UINT64;
 /** The messages of etcd's {@code rpc.proto}, {@code kv.proto}, {@code v3lock.proto} and {@code v3election.proto} that are served. */
 public final class Messages {
     public static final Message EMPTY = new Message();
-    private static final Message HEADER = new Message().with(1, "cluster_id", UINT64).with(2, "member_id", UINT64).with(3, "revision", INT64).with(4, "raft_term", UINT64);
-    private static final Message KEY_VALUE = new Message().with(1, "key", BYTES).with(2, "create_revision", INT64).with(3, "mod_revision", INT64).with(4, "version", INT64).with(5, "value", BYTES).with(6, "lease", INT64);
+    private static final Message HEADER = new Message()
+            .with(1, "cluster_id", UINT64)
+            .with(2, "member_id", UINT64)
+            .with(3, "revision", INT64)
+            .with(4, "raft_term", UINT64);
+    private static final Message KEY_VALUE = new Message()
+            .with(1, "key", BYTES)
+            .with(2, "create_revision", INT64)
+            .with(3, "mod_revision", INT64)
+            .with(4, "version", INT64)
+            .with(5, "value", BYTES)
+            .with(6, "lease", INT64);
     public static final Message HEADER_ONLY = response();
 
-    public static final Message RANGE = new Message().with(1, "key", BYTES).with(2, "range_end", BYTES).with(3, "limit", INT64).with(4, "revision", INT64).withEnum(5, "sort_order", "NONE", "ASCEND", "DESCEND").withEnum(6, "sort_target", "KEY", "VERSION", "CREATE", "MOD", "VALUE").with(7, "serializable", BOOL).with(8, "keys_only", BOOL).with(9, "count_only", BOOL).with(10, "min_mod_revision", INT64).with(11, "max_mod_revision", INT64).with(12, "min_create_revision", INT64).with(13, "max_create_revision", INT64);
-    public static final Message RANGE_RESPONSE = response().withList(2, "kvs", KEY_VALUE).with(3, "more", BOOL).with(4, "count", INT64);
-    public static final Message PUT = new Message().with(1, "key", BYTES).with(2, "value", BYTES).with(3, "lease", INT64).with(4, "prev_kv", BOOL).with(5, "ignore_value", BOOL).with(6, "ignore_lease", BOOL);
+    public static final Message RANGE = new Message()
+            .with(1, "key", BYTES)
+            .with(2, "range_end", BYTES)
+            .with(3, "limit", INT64)
+            .with(4, "revision", INT64)
+            .withEnum(5, "sort_order", "NONE", "ASCEND", "DESCEND")
+            .withEnum(6, "sort_target", "KEY", "VERSION", "CREATE", "MOD", "VALUE")
+            .with(7, "serializable", BOOL)
+            .with(8, "keys_only", BOOL)
+            .with(9, "count_only", BOOL)
+            .with(10, "min_mod_revision", INT64)
+            .with(11, "max_mod_revision", INT64)
+            .with(12, "min_create_revision", INT64)
+            .with(13, "max_create_revision", INT64);
+    public static final Message RANGE_RESPONSE =
+            response().withList(2, "kvs", KEY_VALUE).with(3, "more", BOOL).with(4, "count", INT64);
+    public static final Message PUT = new Message()
+            .with(1, "key", BYTES)
+            .with(2, "value", BYTES)
+            .with(3, "lease", INT64)
+            .with(4, "prev_kv", BOOL)
+            .with(5, "ignore_value", BOOL)
+            .with(6, "ignore_lease", BOOL);
     public static final Message PUT_RESPONSE = response().with(2, "prev_kv", KEY_VALUE);
-    public static final Message DELETE = new Message().with(1, "key", BYTES).with(2, "range_end", BYTES).with(3, "prev_kv", BOOL);
-    public static final Message DELETE_RESPONSE = response().with(2, "deleted", INT64).withList(3, "prev_kvs", KEY_VALUE);
-    public static final Message COMPACT = new Message().with(1, "revision", INT64).with(2, "physical", BOOL);
-    private static final Message COMPARE = new Message().withEnum(1, "result", "EQUAL", "GREATER", "LESS", "NOT_EQUAL").withEnum(2, "target", "VERSION", "CREATE", "MOD", "VALUE", "LEASE").with(3, "key", BYTES).with(4, "version", INT64).with(5, "create_revision", INT64).with(6, "mod_revision", INT64).with(7, "value", BYTES).with(8, "lease", INT64).with(64, "range_end", BYTES);
-    private static final Message OPERATION = new Message().with(1, "request_range", RANGE).with(2, "request_put", PUT).with(3, "request_delete_range", DELETE);
-    private static final Message RESULT = new Message().with(1, "response_range", RANGE_RESPONSE).with(2, "response_put", PUT_RESPONSE).with(3, "response_delete_range", DELETE_RESPONSE);
-    public static final Message TXN = new Message().withList(1, "compare", COMPARE).withList(2, "success", OPERATION).withList(3, "failure", OPERATION);
-    public static final Message TXN_RESPONSE = response().with(2, "succeeded", BOOL).withList(3, "responses", RESULT);
+    public static final Message DELETE =
+            new Message().with(1, "key", BYTES).with(2, "range_end", BYTES).with(3, "prev_kv", BOOL);
+    public static final Message DELETE_RESPONSE =
+            response().with(2, "deleted", INT64).withList(3, "prev_kvs", KEY_VALUE);
+    public static final Message COMPACT =
+            new Message().with(1, "revision", INT64).with(2, "physical", BOOL);
+    private static final Message COMPARE = new Message()
+            .withEnum(1, "result", "EQUAL", "GREATER", "LESS", "NOT_EQUAL")
+            .withEnum(2, "target", "VERSION", "CREATE", "MOD", "VALUE", "LEASE")
+            .with(3, "key", BYTES)
+            .with(4, "version", INT64)
+            .with(5, "create_revision", INT64)
+            .with(6, "mod_revision", INT64)
+            .with(7, "value", BYTES)
+            .with(8, "lease", INT64)
+            .with(64, "range_end", BYTES);
+    private static final Message OPERATION = new Message()
+            .with(1, "request_range", RANGE)
+            .with(2, "request_put", PUT)
+            .with(3, "request_delete_range", DELETE);
+    private static final Message RESULT = new Message()
+            .with(1, "response_range", RANGE_RESPONSE)
+            .with(2, "response_put", PUT_RESPONSE)
+            .with(3, "response_delete_range", DELETE_RESPONSE);
+    public static final Message TXN = new Message()
+            .withList(1, "compare", COMPARE)
+            .withList(2, "success", OPERATION)
+            .withList(3, "failure", OPERATION);
+    public static final Message TXN_RESPONSE =
+            response().with(2, "succeeded", BOOL).withList(3, "responses", RESULT);
 
-    private static final Message WATCH_CREATE = new Message().with(1, "key", BYTES).with(2, "range_end", BYTES).with(3, "start_revision", INT64).with(4, "progress_notify", BOOL).withList(5, "filters", ENUM, "NOPUT", "NODELETE").with(6, "prev_kv", BOOL).with(7, "watch_id", INT64).with(8, "fragment", BOOL);
+    private static final Message WATCH_CREATE = new Message()
+            .with(1, "key", BYTES)
+            .with(2, "range_end", BYTES)
+            .with(3, "start_revision", INT64)
+            .with(4, "progress_notify", BOOL)
+            .withList(5, "filters", ENUM, "NOPUT", "NODELETE")
+            .with(6, "prev_kv", BOOL)
+            .with(7, "watch_id", INT64)
+            .with(8, "fragment", BOOL);
     private static final Message WATCH_CANCEL = new Message().with(1, "watch_id", INT64);
-    public static final Message WATCH = new Message().with(1, "create_request", WATCH_CREATE).with(2, "cancel_request", WATCH_CANCEL).with(3, "progress_request", EMPTY);
-    private static final Message EVENT = new Message().withEnum(1, "type", "PUT", "DELETE").with(2, "kv", KEY_VALUE).with(3, "prev_kv", KEY_VALUE);
-    public static final Message WATCH_RESPONSE = response().with(2, "watch_id", INT64).with(3, "created", BOOL).with(4, "canceled", BOOL).with(5, "compact_revision", INT64).with(6, "cancel_reason", STRING).with(7, "fragment", BOOL).withList(11, "events", EVENT);
+    public static final Message WATCH = new Message()
+            .with(1, "create_request", WATCH_CREATE)
+            .with(2, "cancel_request", WATCH_CANCEL)
+            .with(3, "progress_request", EMPTY);
+    private static final Message EVENT = new Message()
+            .withEnum(1, "type", "PUT", "DELETE")
+            .with(2, "kv", KEY_VALUE)
+            .with(3, "prev_kv", KEY_VALUE);
+    public static final Message WATCH_RESPONSE = response()
+            .with(2, "watch_id", INT64)
+            .with(3, "created", BOOL)
+            .with(4, "canceled", BOOL)
+            .with(5, "compact_revision", INT64)
+            .with(6, "cancel_reason", STRING)
+            .with(7, "fragment", BOOL)
+            .withList(11, "events", EVENT);
 
     public static final Message GRANT = new Message().with(1, "TTL", INT64).with(2, "ID", INT64);
     public static final Message LEASE = new Message().with(1, "ID", INT64);
-    public static final Message TIME_TO_LIVE = new Message().with(1, "ID", INT64).with(2, "keys", BOOL);
-    public static final Message LEASE_RESPONSE = response().with(2, "ID", INT64).with(3, "TTL", INT64).with(4, "grantedTTL", INT64).withList(5, "keys", BYTES);
+    public static final Message TIME_TO_LIVE =
+            new Message().with(1, "ID", INT64).with(2, "keys", BOOL);
+    public static final Message LEASE_RESPONSE = response()
+            .with(2, "ID", INT64)
+            .with(3, "TTL", INT64)
+            .with(4, "grantedTTL", INT64)
+            .withList(5, "keys", BYTES);
     public static final Message LEASES_RESPONSE = response().withList(2, "leases", LEASE);
 
     public static final Message LOCK = new Message().with(1, "name", BYTES).with(2, "lease", INT64);
     public static final Message LOCK_RESPONSE = response().with(2, "key", BYTES);
     public static final Message UNLOCK = new Message().with(1, "key", BYTES);
-    private static final Message LEADER_KEY = new Message().with(1, "name", BYTES).with(2, "key", BYTES).with(3, "rev", INT64).with(4, "lease", INT64);
-    public static final Message CAMPAIGN = new Message().with(1, "name", BYTES).with(2, "lease", INT64).with(3, "value", BYTES);
+    private static final Message LEADER_KEY = new Message()
+            .with(1, "name", BYTES)
+            .with(2, "key", BYTES)
+            .with(3, "rev", INT64)
+            .with(4, "lease", INT64);
+    public static final Message CAMPAIGN =
+            new Message().with(1, "name", BYTES).with(2, "lease", INT64).with(3, "value", BYTES);
     public static final Message CAMPAIGN_RESPONSE = response().with(2, "leader", LEADER_KEY);
-    public static final Message PROCLAIM = new Message().with(1, "leader", LEADER_KEY).with(2, "value", BYTES);
+    public static final Message PROCLAIM =
+            new Message().with(1, "leader", LEADER_KEY).with(2, "value", BYTES);
     public static final Message RESIGN = new Message().with(1, "leader", LEADER_KEY);
     public static final Message LEADER = new Message().with(1, "name", BYTES);
     public static final Message LEADER_RESPONSE = response().with(2, "kv", KEY_VALUE);
 
-    private static final Message MEMBER = new Message().with(1, "ID", UINT64).with(2, "name", STRING).withList(3, "peerURLs", STRING).withList(4, "clientURLs", STRING).with(5, "isLearner", BOOL);
+    private static final Message MEMBER = new Message()
+            .with(1, "ID", UINT64)
+            .with(2, "name", STRING)
+            .withList(3, "peerURLs", STRING)
+            .withList(4, "clientURLs", STRING)
+            .with(5, "isLearner", BOOL);
     public static final Message MEMBERS = new Message().with(1, "linearizable", BOOL);
     public static final Message MEMBERS_RESPONSE = response().withList(2, "members", MEMBER);
-    public static final Message STATUS_RESPONSE = response().with(2, "version", STRING).with(3, "dbSize", INT64).with(4, "leader", UINT64).with(5, "raftIndex", UINT64).with(6, "raftTerm", UINT64).with(7, "raftAppliedIndex", UINT64).withList(8, "errors", STRING).with(9, "dbSizeInUse", INT64).with(10, "isLearner", BOOL).with(11, "storageVersion", STRING).with(12, "dbSizeQuota", INT64);
-    public static final Message ALARM = new Message().withEnum(1, "action", "GET", "ACTIVATE", "DEACTIVATE").with(2, "memberID", UINT64).withEnum(3, "alarm", "NONE", "NOSPACE", "CORRUPT");
-    private static final Message ALARM_MEMBER = new Message().with(1, "memberID", UINT64).withEnum(2, "alarm", "NONE", "NOSPACE", "CORRUPT");
+    public static final Message STATUS_RESPONSE = response()
+            .with(2, "version", STRING)
+            .with(3, "dbSize", INT64)
+            .with(4, "leader", UINT64)
+            .with(5, "raftIndex", UINT64)
+            .with(6, "raftTerm", UINT64)
+            .with(7, "raftAppliedIndex", UINT64)
+            .withList(8, "errors", STRING)
+            .with(9, "dbSizeInUse", INT64)
+            .with(10, "isLearner", BOOL)
+            .with(11, "storageVersion", STRING)
+            .with(12, "dbSizeQuota", INT64);
+    public static final Message ALARM = new Message()
+            .withEnum(1, "action", "GET", "ACTIVATE", "DEACTIVATE")
+            .with(2, "memberID", UINT64)
+            .withEnum(3, "alarm", "NONE", "NOSPACE", "CORRUPT");
+    private static final Message ALARM_MEMBER =
+            new Message().with(1, "memberID", UINT64).withEnum(2, "alarm", "NONE", "NOSPACE", "CORRUPT");
     public static final Message ALARM_RESPONSE = response().withList(2, "alarms", ALARM_MEMBER);
     public static final Message MOVE_LEADER = new Message().with(1, "targetID", UINT64);
-    public static final Message AUTH_STATUS_RESPONSE = response().with(2, "enabled", BOOL).with(3, "authRevision", UINT64);
+    public static final Message AUTH_STATUS_RESPONSE =
+            response().with(2, "enabled", BOOL).with(3, "authRevision", UINT64);
 
     static {
         // Transactions contain themselves.

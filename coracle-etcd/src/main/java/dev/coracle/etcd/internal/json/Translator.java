@@ -23,7 +23,8 @@ final class Translator extends OutputStream {
         final long end;
 
         /** The field that was written last. */
-        @Nullable Field field;
+        @Nullable
+        Field field;
 
         Level(Message type, long end) {
             this.type = type;

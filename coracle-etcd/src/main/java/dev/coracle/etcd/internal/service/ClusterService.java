@@ -48,7 +48,8 @@ public final class ClusterService {
         if (!raft.isLeader()) {
             throw Errors.NOT_LEADER.asRuntimeException();
         }
-        if (raft.members().stream().noneMatch(member -> member.id() == target && member.role() != Member.Role.LEARNER)) {
+        if (raft.members().stream()
+                .noneMatch(member -> member.id() == target && member.role() != Member.Role.LEARNER)) {
             throw Errors.BAD_TRANSFEREE.asRuntimeException();
         }
         return raft.transferLeadership(target).thenCompose(unused -> headerOnly());
